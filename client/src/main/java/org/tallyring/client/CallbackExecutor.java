@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.thread.DaemonThreads;
+import org.tallyring.proto.thread.TimerThread;
 
 /**
  * Runs the callbacks of futures and watches in order, on one thread. If a callback blocks while
@@ -28,6 +30,9 @@ final class CallbackExecutor implements Executor, AutoCloseable {
   /** The interval after a takeover, because the next callback probably blocks too. */
   private static final Duration SHORT_CHECK_INTERVAL = Duration.ofMillis(1);
 
+  /** The interval after a thread has failed to start. */
+  private static final Duration RESTART_INTERVAL = Duration.ofSeconds(1);
+
   /**
    * A thread that is not parked is replaced after this many checks without progress. A timeout
    * would misfire after a JVM pause.
@@ -38,6 +43,8 @@ final class CallbackExecutor implements Executor, AutoCloseable {
   private record Call(long number, long startedAt) {}
 
   private final EventLoop loop;
+  private final TimerThread timer;
+  private final DaemonThreads threads = new DaemonThreads("tallyring-client-callbacks");
   private final Queue<Runnable> queue = new ArrayDeque<>();
   private final Map<Thread, Call> running = new HashMap<>();
   private @Nullable Thread worker;
@@ -46,8 +53,12 @@ final class CallbackExecutor implements Executor, AutoCloseable {
   private boolean checking;
   private boolean closed;
 
-  CallbackExecutor(EventLoop loop) {
+  /**
+   * @param timer runs the checks, so that callbacks also run after the loop has stopped
+   */
+  CallbackExecutor(EventLoop loop, TimerThread timer) {
     this.loop = loop;
+    this.timer = timer;
   }
 
   @Override
@@ -71,18 +82,24 @@ final class CallbackExecutor implements Executor, AutoCloseable {
     notifyAll();
   }
 
-  private void startWorker() {
-    Thread thread = new Thread(this::work, "tallyring-client-callbacks");
-    thread.setDaemon(true);
-    thread.start();
-    worker = thread;
+  private boolean startWorker() {
+    try {
+      Thread thread = threads.newThread(this::work);
+      thread.start();
+      worker = thread;
+      return true;
+    } catch (OutOfMemoryError noThread) {
+      // The next check tries again.
+      logger.error("Cannot start a thread for callbacks, so they are delayed.", noThread);
+      return false;
+    }
   }
 
   private void work() {
     for (Runnable callback = next(); callback != null; callback = next()) {
       try {
         callback.run();
-      } catch (RuntimeException | Error failure) {
+      } catch (Throwable failure) {
         logger.error("A callback failed.", failure);
       }
     }
@@ -115,18 +132,20 @@ final class CallbackExecutor implements Executor, AutoCloseable {
 
   private void scheduleCheck(Duration delay, int checks) {
     long startedBefore = started;
-    loop.schedule(() -> check(startedBefore, checks + 1), delay);
+    var unused = timer.schedule(() -> check(startedBefore, checks + 1), delay);
   }
 
   private synchronized void check(long startedBefore, int checks) {
     Thread thread = worker;
     if (queue.isEmpty()) {
       checking = false;
-    } else if (started != startedBefore || thread == null || !running.containsKey(thread)) {
+    } else if (thread == null) {
+      scheduleCheck(startWorker() ? CHECK_INTERVAL : RESTART_INTERVAL, 0);
+    } else if (started != startedBefore || !running.containsKey(thread)) {
+      wake();
       scheduleCheck(running.size() > 1 ? SHORT_CHECK_INTERVAL : CHECK_INTERVAL, 0);
     } else if (isParked(thread) || checks >= MAX_BUSY_CHECKS) {
-      scheduleCheck(SHORT_CHECK_INTERVAL, 0);
-      startWorker();
+      scheduleCheck(startWorker() ? SHORT_CHECK_INTERVAL : RESTART_INTERVAL, 0);
     } else {
       scheduleCheck(CHECK_INTERVAL, checks);
     }
@@ -143,6 +162,7 @@ final class CallbackExecutor implements Executor, AutoCloseable {
 
   /** Blocks until each callback queued so far has ended, or has run for {@link #MAX_WAIT}. */
   synchronized void awaitQueued() throws InterruptedException {
+    wake();
     long end = started + queue.size();
     while ((started < end && !closed)
         || running.values().stream()
@@ -155,8 +175,11 @@ final class CallbackExecutor implements Executor, AutoCloseable {
 
   /** Ends the thread once the queue is empty. Later callbacks still run. */
   @Override
-  public synchronized void close() {
-    closed = true;
-    notifyAll();
+  public void close() {
+    synchronized (this) {
+      closed = true;
+      notifyAll();
+    }
+    threads.awaitEnd();
   }
 }

@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -11,15 +12,22 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.recording.MetricCatalog;
 import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.RecordingSettings;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.thread.TimerThread;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * Owns the threads, connections and recorders of a client, and flushes and closes them.
+ *
+ * <p>If a task of the loop throws or its thread dies, the client stops for good, and fails all its
+ * work. Sequence numbers may then be inconsistent, so continuing could lose increments silently.
  * Thread-safe.
  */
 final class ClientRuntime implements AutoCloseable {
@@ -27,8 +35,13 @@ final class ClientRuntime implements AutoCloseable {
   /** How long the JVM's exit waits for each step of reporting, after the exit timeout. */
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
 
+  /** How long after the deadline a flush still waits for the loop. */
+  private static final Duration FLUSH_GRACE = Duration.ofSeconds(10);
+
   private final ShardChannels channels;
   private final EventLoop loop;
+  private final TimerThread timer = new TimerThread("tallyring-client-timer");
+  private final CompletableFuture<TallyringException> stopped;
   private final RandomGenerator random;
   private final CallbackExecutor callbacks;
   private final FailureReporter failures;
@@ -50,13 +63,15 @@ final class ClientRuntime implements AutoCloseable {
     this.loop = loop;
     this.random = random;
     exitTimeout = given.exitTimeout;
-    callbacks = new CallbackExecutor(loop);
+    stopped = loop.stopOnFailure().thenApply(ClientRuntime::stoppedBy);
+    callbacks = new CallbackExecutor(loop, timer);
     Consumer<String> log = line -> callbacks.execute(() -> FailureLog.write(line));
     failures = new FailureReporter(given.onFailure, new FailureLog(loop, log), loop);
     failedOpen = new FailureLog(loop, log);
     failedClosed = new FailureLog(loop, log);
     feed = new TopologyFeed(given.servers, channels, loop, random);
-    reader = new Reader(given.namespace, given.deadline, feed, channels, loop, callbacks, random);
+    reader =
+        new Reader(given.namespace, given.deadline, feed, channels, loop, timer, callbacks, random);
     catalog = new MetricCatalog(reader::lookUpNamespace, loop);
     settings =
         new RecordingSettings(
@@ -66,12 +81,48 @@ final class ClientRuntime implements AutoCloseable {
             given.effectiveMaxBlock(),
             failures::report);
     recorder = new Recorder(settings, feed, catalog, channels, loop, callbacks, random);
+    var unused = stopped.thenAccept(this::stop);
     feed.start();
     try {
       Runtime.getRuntime().addShutdownHook(exitHook);
     } catch (IllegalStateException exiting) {
       // A client that is created by a shutdown hook must be closed by it.
     }
+  }
+
+  private static TallyringException stoppedBy(Throwable failure) {
+    Throwable cause = Errors.unwrap(failure);
+    return TallyringException.definite(
+        ErrorReason.ERROR_REASON_INTERNAL,
+        "the client has stopped after "
+            + cause
+            + ". Create a new client, or restart the application",
+        cause);
+  }
+
+  private void stop(TallyringException cause) {
+    // First, so that health is DOWN by the time that an increment fails.
+    attempt(() -> reader.stop(cause));
+    recorders().forEach(each -> attempt(() -> each.stop(cause)));
+  }
+
+  private void attempt(Runnable step) {
+    try {
+      step.run();
+    } catch (OutOfMemoryError stillFull) {
+      var unused = timer.schedule(() -> attempt(step), REPORT_TIMEOUT);
+    } catch (RuntimeException | Error failure) {
+      LoggerFactory.getLogger(ClientRuntime.class)
+          .error("The stopped client cannot report all of its unfinished work.", failure);
+    }
+  }
+
+  private Stream<Recorder> recorders() {
+    return Stream.concat(Stream.of(recorder), sources.stream());
+  }
+
+  TimerThread timer() {
+    return timer;
   }
 
   Reader reader() {
@@ -97,22 +148,23 @@ final class ClientRuntime implements AutoCloseable {
 
   /** The ids of the ranges to which a recorder cannot write. */
   Set<Integer> stalledRanges() {
-    return Stream.concat(Stream.of(recorder), sources.stream())
-        .flatMap(each -> each.stalledRanges().stream())
-        .collect(Collectors.toSet());
+    return recorders().flatMap(each -> each.stalledRanges().stream()).collect(Collectors.toSet());
   }
 
   Recorder openSource() {
     Recorder source =
         new Recorder(settings.forSource(), feed, catalog, channels, loop, callbacks, random);
     sources.add(source);
+    if (stopped.isDone()) {
+      source.stop(stopped.join());
+    }
     return source;
   }
 
   void closeSource(Recorder source) {
     requireOtherThread("close");
     if (sources.contains(source)) {
-      source.close();
+      awaitOutcomes(source, source.close());
       sources.remove(source);
       awaitReports();
     }
@@ -121,8 +173,27 @@ final class ClientRuntime implements AutoCloseable {
   /** Blocks until a recorder's increments have outcomes, and these are reported. */
   void flush(Recorder flushed) {
     requireOtherThread("flush");
-    flushed.flush().join();
+    awaitOutcomes(flushed, flushed.flush());
     awaitReports();
+  }
+
+  /**
+   * Waits for the loop, which ends every increment by its deadline unless it is blocked. The grace
+   * is a second timer, so that after a pause of this process the loop still comes first.
+   */
+  private void awaitOutcomes(Recorder of, CompletableFuture<?> outcomes) {
+    timer.onTimeout(
+        outcomes,
+        settings.deadline(),
+        () -> timer.onTimeout(outcomes, FLUSH_GRACE, () -> outcomes.cancel(false)));
+    try {
+      outcomes.join();
+    } catch (CancellationException late) {
+      throw TallyringException.inDoubt(
+          of.waiting()
+              + " increments have no outcome after their deadline, because the thread"
+              + " tallyring-client is blocked. A thread dump shows where");
+    }
   }
 
   /** Like a join, it defers an interrupt, because callers rely on the reports being complete. */
@@ -158,9 +229,7 @@ final class ClientRuntime implements AutoCloseable {
   void flushAtExit() {
     long startedAt = loop.nanoTime();
     CompletableFuture<?>[] flushes =
-        Stream.concat(Stream.of(recorder), sources.stream())
-            .map(Recorder::flush)
-            .toArray(CompletableFuture<?>[]::new);
+        recorders().map(Recorder::flush).toArray(CompletableFuture<?>[]::new);
     await(CompletableFuture.allOf(flushes), exitTimeout);
     await(recorder.abort(startedAt, "before the JVM exited"), REPORT_TIMEOUT);
     awaitReportsAtExit();
@@ -193,8 +262,15 @@ final class ClientRuntime implements AutoCloseable {
   public void close() {
     requireOtherThread("close");
     reader.stopAccepting();
-    sources.forEach(this::closeSource);
-    recorder.close();
+    try {
+      sources.forEach(this::closeSource);
+      awaitOutcomes(recorder, recorder.close());
+    } finally {
+      release();
+    }
+  }
+
+  private void release() {
     reader.close();
     awaitReports();
     logPending();
@@ -204,6 +280,7 @@ final class ClientRuntime implements AutoCloseable {
     callbacks.close();
     channels.close();
     loop.close();
+    timer.close();
     try {
       Runtime.getRuntime().removeShutdownHook(exitHook);
     } catch (IllegalStateException exiting) {

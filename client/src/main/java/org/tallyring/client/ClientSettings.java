@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
@@ -70,9 +71,14 @@ final class ClientSettings {
     if (credentials.isFromFiles()) {
       loop.schedule(
           () -> {
-            // First, or one failed reload would be the last.
             scheduleReload(credentials, loop);
-            credentials.reload();
+            try {
+              credentials.reload();
+            } catch (RuntimeException failure) {
+              // It would stop the client, although the previous credentials still work.
+              LoggerFactory.getLogger(ClientSettings.class)
+                  .warn("Cannot reload the credentials; the previous ones stay in use.", failure);
+            }
           },
           Credentials.READ_EVERY);
     }

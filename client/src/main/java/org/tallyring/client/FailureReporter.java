@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.thread.DaemonThreads;
 
 /**
  * Passes failed increments to the {@code onFailure} listener, one call at a time on its own thread.
@@ -29,6 +30,7 @@ final class FailureReporter implements AutoCloseable {
   private final FailureLog log;
   private final EventLoop loop;
   private final Queue<Report> pending = new ConcurrentLinkedQueue<>();
+  private final DaemonThreads threads = new DaemonThreads("tallyring-client-failures");
   private final ExecutorService executor = Executors.newSingleThreadExecutor(this::newThread);
   private volatile @Nullable Thread thread;
 
@@ -42,14 +44,13 @@ final class FailureReporter implements AutoCloseable {
   }
 
   private Thread newThread(Runnable tasks) {
-    Thread created = new Thread(tasks, "tallyring-client-failures");
-    created.setDaemon(true);
+    Thread created = threads.newThread(tasks);
     thread = created;
     return created;
   }
 
   /** Reports identical failures without blocking. */
-  void report(RecordFailure failure, int count) {
+  synchronized void report(RecordFailure failure, int count) {
     if (listener == null) {
       log.add(failure, count, "Set onFailure to handle each failure.");
     } else if (isBlocked()) {
@@ -66,7 +67,7 @@ final class FailureReporter implements AutoCloseable {
       callStartedAt = loop.nanoTime();
       try {
         to.accept(report.failure);
-      } catch (RuntimeException | Error thrown) {
+      } catch (Throwable thrown) {
         log.add(report.failure, 1, "The onFailure listener threw " + thrown);
       }
       callStartedAt = null;
@@ -112,5 +113,6 @@ final class FailureReporter implements AutoCloseable {
   @Override
   public void close() {
     executor.shutdown();
+    threads.awaitEnd();
   }
 }

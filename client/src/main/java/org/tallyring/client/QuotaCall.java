@@ -56,12 +56,12 @@ final class QuotaCall {
   }
 
   <T> CompletableFuture<T> future(Function<Decision, T> view) {
-    CompletableFuture<T> decided =
-        outcome
-            .copy()
-            .orTimeout(quota.timeoutNanos(), TimeUnit.NANOSECONDS)
-            .handle((done, failure) -> view.apply(result()));
-    // The application's callbacks must block neither the loop nor the JDK's timer thread.
+    CompletableFuture<RecordResult> waited = outcome.copy();
+    runtime
+        .timer()
+        .onTimeout(waited, Duration.ofNanos(quota.timeoutNanos()), () -> waited.cancel(false));
+    CompletableFuture<T> decided = waited.handle((done, failure) -> view.apply(result()));
+    // The application's callbacks must block neither the loop nor the timer.
     CompletableFuture<T> delivered =
         decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
     var unused =

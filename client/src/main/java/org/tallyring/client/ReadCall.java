@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +36,14 @@ final class ReadCall<A> {
   }
 
   /**
-   * The transient responses of a proxy that gRPC maps to UNKNOWN, and reports only in a
-   * description. With status 200, the response is not gRPC, such as a maintenance page.
+   * The transient failures of a proxy that gRPC maps to UNKNOWN or INTERNAL, and reports only in a
+   * description: any server error, such as a CDN's 522, a response that is not gRPC, such as a
+   * maintenance page, and a stream that the proxy has cut.
    */
-  private static final Pattern TRANSIENT_HTTP_STATUS =
-      Pattern.compile("HTTP status code (200|408|500)\\b");
+  private static final Pattern TRANSIENT_PROXY_FAILURE =
+      Pattern.compile("HTTP status code ([25]\\d\\d|408)\\b|^RST_STREAM|^Received unexpected EOS");
 
-  private final ShardChannels channels;
+  private final Function<String, Channel> channels;
   private final EventLoop loop;
   private final Reachability reachability;
   private final Consumer<String> demote;
@@ -56,7 +58,7 @@ final class ReadCall<A> {
   private int attempts;
 
   /** The address and error that best explain why the call has no response yet. */
-  private @Nullable String lastError;
+  private volatile @Nullable String lastError;
 
   /**
    * @param demote takes each server that fails or lacks ranges
@@ -65,7 +67,7 @@ final class ReadCall<A> {
    *     whole deadline
    */
   ReadCall(
-      ShardChannels channels,
+      Function<String, Channel> channels,
       EventLoop loop,
       Reachability reachability,
       Consumer<String> demote,
@@ -109,6 +111,16 @@ final class ReadCall<A> {
             "the client was closed before the response arrived"));
   }
 
+  /** Fails the call if the loop has not, because it is blocked. From any thread. */
+  void expire() {
+    String error = lastError;
+    result.completeExceptionally(
+        TallyringException.definite(
+            ErrorReason.ERROR_REASON_DEADLINE,
+            "no response before the deadline, and the client's thread is late"
+                + (error == null ? "" : "; last error from " + error)));
+  }
+
   private void next() {
     if (result.isDone()) {
       return;
@@ -150,9 +162,9 @@ final class ReadCall<A> {
           }
         };
     try {
-      attempt.start(channels.channel(address), timeout, observer);
-    } catch (IllegalStateException closed) {
-      cancel();
+      attempt.start(channels.apply(address), timeout, observer);
+    } catch (IllegalArgumentException | IllegalStateException unusable) {
+      observer.onError(unavailable(unusable));
     }
   }
 
@@ -196,12 +208,18 @@ final class ReadCall<A> {
     }
   }
 
+  /** The failure of an attempt that could not start, for example at a malformed address. */
+  static Throwable unavailable(RuntimeException cause) {
+    return Status.UNAVAILABLE.withDescription(cause.toString()).withCause(cause).asException();
+  }
+
   /** Whether a failed read may succeed later or on another server. */
   static boolean isTransient(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     return switch (status.getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, ABORTED, RESOURCE_EXHAUSTED, CANCELLED -> true;
-      case UNKNOWN -> TRANSIENT_HTTP_STATUS.matcher(String.valueOf(status.getDescription())).find();
+      case UNKNOWN, INTERNAL ->
+          TRANSIENT_PROXY_FAILURE.matcher(String.valueOf(status.getDescription())).find();
       default -> false;
     };
   }

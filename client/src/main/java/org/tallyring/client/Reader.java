@@ -1,6 +1,7 @@
 package org.tallyring.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -15,11 +16,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.GetNamespaceRequest;
@@ -42,11 +46,20 @@ final class Reader implements AutoCloseable {
     void ended(String request, boolean succeeded, long nanos);
   }
 
+  /** An open request or watch, with the ways to end it. */
+  private record Operation(Runnable close, Consumer<TallyringException> fail) {}
+
   /** {@link #sendToAny} splits its timeout among at most this many servers, in case some hang. */
   private static final int MAX_TIMEOUT_SHARES = 4;
 
   /** Rows wait for a lookup of the namespace, so it is short. */
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
+
+  /**
+   * How long a blocked loop may delay the end of a read. It is a second timer, so that after a
+   * pause of this process the loop still comes first.
+   */
+  private static final Duration GRACE = Duration.ofMillis(250);
 
   private static final Duration FIRST_DELAY = Duration.ofMillis(20);
   private static final Duration MAX_DELAY = Duration.ofSeconds(1);
@@ -56,12 +69,14 @@ final class Reader implements AutoCloseable {
   private final TopologyFeed feed;
   private final ShardChannels channels;
   private final EventLoop loop;
+  private final TimerThread timer;
   private final ServerOrder order = new ServerOrder();
   private final Executor callbacks;
   private final RandomGenerator random;
-  private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
+  private final Set<Operation> operations = ConcurrentHashMap.newKeySet();
   private final List<EndListener> endListeners = new CopyOnWriteArrayList<>();
   private volatile boolean closed;
+  private volatile @Nullable TallyringException stopped;
 
   Reader(
       String namespace,
@@ -69,6 +84,7 @@ final class Reader implements AutoCloseable {
       TopologyFeed feed,
       ShardChannels channels,
       EventLoop loop,
+      TimerThread timer,
       Executor callbacks,
       RandomGenerator random) {
     this.namespace = namespace;
@@ -76,6 +92,7 @@ final class Reader implements AutoCloseable {
     this.feed = feed;
     this.channels = channels;
     this.loop = loop;
+    this.timer = timer;
     this.callbacks = callbacks;
     this.random = random;
   }
@@ -117,7 +134,7 @@ final class Reader implements AutoCloseable {
                   }
                   try {
                     result.complete(request.converter().apply(response));
-                  } catch (RuntimeException unusable) {
+                  } catch (RuntimeException | Error unusable) {
                     result.completeExceptionally(unusable);
                   }
                 },
@@ -133,7 +150,9 @@ final class Reader implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   <R, A> A sendToAny(ReadRequest<R, A> request, Duration timeout) {
-    return request.converter().apply(await(start(request, toAnyServer(request.call(), timeout))));
+    return request
+        .converter()
+        .apply(await(start(request, toAnyServer(request.call(), timeout), timeout)));
   }
 
   /**
@@ -163,7 +182,7 @@ final class Reader implements AutoCloseable {
       Duration attemptTimeout,
       ReadCall.Attempt<R> attempt) {
     return new ReadCall<>(
-        channels,
+        this::channel,
         loop,
         feed.reachability(),
         this::demote,
@@ -172,6 +191,10 @@ final class Reader implements AutoCloseable {
         timeout,
         attemptTimeout,
         attempt);
+  }
+
+  private Channel channel(String address) {
+    return feed.withinCluster(address, channels.channel(address));
   }
 
   private void demote(String address) {
@@ -190,22 +213,30 @@ final class Reader implements AutoCloseable {
             () -> key == null ? feed.seeds().stream().sorted(preference).toList() : shardsFor(key),
             timeout,
             request.attemptLimit(),
-            request.call()));
+            request.call()),
+        timeout);
   }
 
-  private <R> CompletableFuture<R> start(ReadRequest<R, ?> request, ReadCall<R> call) {
-    register(call::cancel, call.result());
+  private <R> CompletableFuture<R> start(
+      ReadRequest<R, ?> request, ReadCall<R> call, Duration timeout) {
+    CompletableFuture<R> result = call.result();
+    register(new Operation(call::cancel, result::completeExceptionally), result);
+    timer.onTimeout(result, timeout, () -> timer.onTimeout(result, GRACE, call::expire));
     long startedAt = loop.nanoTime();
-    // A separate branch of the future, so that a failing listener cannot affect the result.
-    var unused =
-        call.result()
-            .whenComplete(
-                (result, failure) -> {
-                  long nanos = loop.nanoTime() - startedAt;
-                  endListeners.forEach(
-                      listener -> listener.ended(request.name(), failure == null, nanos));
-                });
+    loop.supervise(
+        result
+            .handle((response, failure) -> failure == null)
+            .thenAccept(ok -> notifyEnd(request.name(), ok, loop.nanoTime() - startedAt)));
     return call.start();
+  }
+
+  private void notifyEnd(String request, boolean succeeded, long nanos) {
+    try {
+      endListeners.forEach(listener -> listener.ended(request, succeeded, nanos));
+    } catch (Throwable failure) {
+      LoggerFactory.getLogger(Reader.class)
+          .error("A metrics listener failed; reads are not affected.", failure);
+    }
   }
 
   /** Adds a listener for requests that end from now on. It must not block. */
@@ -220,25 +251,29 @@ final class Reader implements AutoCloseable {
             subscription,
             feed.seeds(),
             listener,
-            channels,
+            this::channel,
             loop,
             feed.reachability(),
             callbacks,
             new Backoff(FIRST_DELAY, MAX_DELAY, random));
-    register(watch::close, watch.ended());
+    register(new Operation(watch::close, watch::fail), watch.ended());
     watch.start();
     return watch;
   }
 
-  /** Registers the action that cancels an operation on close, until the operation ends. */
-  private void register(Runnable cancel, CompletableFuture<?> ended) {
-    cancellations.add(cancel);
-    var unused = ended.whenComplete((result, failure) -> cancellations.remove(cancel));
-    // Checked after the registration: either close() cancels the operation, or this check sees the
-    // flag.
+  /** Tracks an operation until it ends. */
+  private void register(Operation operation, CompletableFuture<?> ended) {
+    operations.add(operation);
+    var unused = ended.whenComplete((result, failure) -> operations.remove(operation));
+    // Checked after the registration: either close() or stop() ends the operation, or these checks
+    // see their flags.
     if (closed) {
-      cancellations.remove(cancel);
+      operations.remove(operation);
       throw new IllegalStateException("the client is closed");
+    }
+    TallyringException cause = stopped;
+    if (cause != null) {
+      operation.fail.accept(cause);
     }
   }
 
@@ -280,10 +315,16 @@ final class Reader implements AutoCloseable {
     closed = true;
   }
 
+  /** Fails the open requests and watches, and all further ones, after the loop has stopped. */
+  void stop(TallyringException cause) {
+    stopped = cause;
+    operations.forEach(operation -> operation.fail.accept(cause));
+  }
+
   /** Fails the open requests and closes the watches. */
   @Override
   public void close() {
     stopAccepting();
-    cancellations.forEach(Runnable::run);
+    operations.forEach(operation -> operation.close.run());
   }
 }

@@ -192,6 +192,7 @@ public final class TallyringClient implements AutoCloseable {
    * Blocks until every increment recorded so far is acknowledged or has failed, at the latest until
    * its deadline, and its callbacks have run. It waits at most 5 seconds for a blocked callback.
    *
+   * @throws TallyringException if the client's thread is blocked beyond the deadline
    * @throws IllegalStateException if called from a client callback
    */
   public void flush() {
@@ -397,6 +398,7 @@ public final class TallyringClient implements AutoCloseable {
    * Stops accepting increments, blocks until those in flight are acknowledged or reach their
    * deadline, and releases all resources. Increments that are still unacknowledged then fail.
    *
+   * @throws TallyringException if the client's thread is blocked beyond the deadline
    * @throws IllegalStateException if called from a client callback
    */
   @Override

@@ -48,7 +48,12 @@ public final class TallyringException extends RuntimeException {
 
   /** Creates a failure after which the increment may or may not have counted. */
   public static TallyringException inDoubt(String message) {
-    return new TallyringException(ErrorReason.ERROR_REASON_IN_DOUBT, true, message, null);
+    return inDoubt(message, null);
+  }
+
+  /** As {@link #inDoubt(String)}, with a cause. */
+  public static TallyringException inDoubt(String message, @Nullable Throwable cause) {
+    return new TallyringException(ErrorReason.ERROR_REASON_IN_DOUBT, true, message, cause);
   }
 
   /** The reason, as in the gRPC API. */

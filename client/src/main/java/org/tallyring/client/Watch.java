@@ -20,6 +20,7 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * Subscribes to a stream of results, and resubscribes at the next server when it breaks, or when
@@ -46,7 +47,7 @@ final class Watch<R, A> {
   private final Subscription<R, A> subscription;
   private final List<String> servers;
   private final Consumer<A> listener;
-  private final ShardChannels channels;
+  private final Function<String, Channel> channels;
   private final EventLoop loop;
   private final Reachability reachability;
   private final Executor callbacks;
@@ -61,7 +62,7 @@ final class Watch<R, A> {
       Subscription<R, A> subscription,
       List<String> servers,
       Consumer<A> listener,
-      ShardChannels channels,
+      Function<String, Channel> channels,
       EventLoop loop,
       Reachability reachability,
       Executor callbacks,
@@ -92,6 +93,11 @@ final class Watch<R, A> {
     loop.execute(this::cancel);
   }
 
+  void fail(TallyringException cause) {
+    ended.completeExceptionally(cause);
+    close();
+  }
+
   private void cancel() {
     if (call != null) {
       call.cancel(null);
@@ -110,10 +116,9 @@ final class Watch<R, A> {
         address, servers, () -> !ended.isDone() && !context.isCancelled(), this::cancel);
     try {
       context.run(
-          () ->
-              subscription.call().accept(channels.channel(address), new ResponseObserver(context)));
-    } catch (IllegalStateException closed) {
-      close();
+          () -> subscription.call().accept(channels.apply(address), new ResponseObserver(context)));
+    } catch (IllegalArgumentException | IllegalStateException unusable) {
+      failed(ReadCall.unavailable(unusable));
     }
   }
 
@@ -143,8 +148,13 @@ final class Watch<R, A> {
       try {
         result = subscription.reading().apply(response);
       } catch (TallyringException unusable) {
-        ended.completeExceptionally(unusable);
-        close();
+        fail(unusable);
+        return;
+      } catch (RuntimeException | Error bug) {
+        // gRPC would cancel the call, and the watch would subscribe again without end.
+        fail(
+            TallyringException.definite(
+                ErrorReason.ERROR_REASON_INTERNAL, "cannot read the result: " + bug, bug));
         return;
       }
       if (result.isPresent() && servers.size() > 1) {

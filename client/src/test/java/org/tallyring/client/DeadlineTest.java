@@ -2,7 +2,6 @@ package org.tallyring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -36,7 +35,7 @@ final class DeadlineTest {
 
   @AfterEach
   void close() {
-    advanceDuring(client::close);
+    loop.advanceDuring(client::close);
     cluster.close();
   }
 
@@ -44,7 +43,7 @@ final class DeadlineTest {
   void closeReportsAFailureAtTheDeadline() {
     CompletableFuture<RecordResult> unanswered = client.recordAsync(Increment.of("clicks", "a"));
 
-    advanceDuring(client::close);
+    loop.advanceDuring(client::close);
 
     assertThatThrownBy(() -> unanswered.getNow(RecordResult.APPLIED))
         .cause()
@@ -58,23 +57,10 @@ final class DeadlineTest {
     new TallyringMetrics(client).bindTo(registry);
     client.record("clicks", "a");
 
-    advanceDuring(client::flush);
+    loop.advanceDuring(client::flush);
 
     assertThat(registry.get("tallyring.client.in.doubt.increments").functionCounter().count())
         .isEqualTo(1);
     assertThat(registry.get("tallyring.client.waiting.increments").gauge().value()).isZero();
-  }
-
-  private void advanceDuring(Runnable call) {
-    CompletableFuture<Void> done =
-        CompletableFuture.runAsync(call, task -> new Thread(task).start());
-    await()
-        .pollInSameThread()
-        .until(
-            () -> {
-              loop.advance(Duration.ofMillis(20));
-              return done.isDone();
-            });
-    done.join();
   }
 }

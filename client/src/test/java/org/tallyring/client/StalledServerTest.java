@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.ManualLoop;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -32,8 +34,9 @@ final class StalledServerTest {
   private final Aggregator second = new Aggregator("second");
   private final TopologyFeed feed =
       new TopologyFeed(List.of("first", "second"), channels, loop, new Random(1));
+  @AutoClose private final TimerThread timer = new TimerThread("timer");
   private final Reader reader =
-      new Reader("shop", Duration.ofMinutes(1), feed, channels, loop, loop, new Random(1));
+      new Reader("shop", Duration.ofMinutes(1), feed, channels, loop, timer, loop, new Random(1));
   private final List<String> results = new ArrayList<>();
 
   StalledServerTest() throws IOException {}

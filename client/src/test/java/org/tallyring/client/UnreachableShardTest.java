@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
@@ -25,6 +26,7 @@ import org.tallyring.client.recording.RecordingSettings;
 import org.tallyring.client.recording.Row;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.thread.TimerThread;
 
 /**
  * Tests writes and counts whose owner the client cannot reach, in virtual time. Shard n owns range
@@ -41,7 +43,9 @@ final class UnreachableShardTest {
   private final Random random = new Random(1);
   private final TopologyFeed feed =
       new TopologyFeed(List.of(cluster.address(0)), channels, loop, random);
-  private final Reader reader = new Reader("shop", DEADLINE, feed, channels, loop, loop, random);
+  @AutoClose private final TimerThread timer = new TimerThread("timer");
+  private final Reader reader =
+      new Reader("shop", DEADLINE, feed, channels, loop, timer, loop, random);
   private final Recorder recorder =
       new Recorder(
           new RecordingSettings("shop", DEADLINE, 1 << 20, Duration.ZERO, (failure, count) -> {}),

@@ -64,10 +64,9 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     return new Channel() {
       @Override
       public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-        return (isLongOperation(method)
-                ? channels.lastingChannel(address)
-                : channels.channel(address))
-            .newCall(method, options);
+        Channel channel =
+            isLongOperation(method) ? channels.lastingChannel(address) : channels.channel(address);
+        return feed.withinCluster(address, channel).newCall(method, options);
       }
 
       @Override

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.collect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
@@ -30,10 +31,14 @@ import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.StatusProblem;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 final class ShardCallsTest {
 
@@ -84,6 +89,54 @@ final class ShardCallsTest {
                       .isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT));
     } finally {
       server.shutdownNow();
+    }
+  }
+
+  @Test
+  void sendsNoWriteToAnotherClusterAtTheAddressOfAShard() throws IOException {
+    CompletableFuture<RecordRequest> received = new CompletableFuture<>();
+    CompletableFuture<Topology> reported = new CompletableFuture<>();
+    Server other =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(
+                new TopologyServiceGrpc.TopologyServiceImplBase() {
+                  @Override
+                  public void getTopology(
+                      GetTopologyRequest request, StreamObserver<GetTopologyResponse> call) {
+                    call.onNext(
+                        GetTopologyResponse.newBuilder().setTopology(reported.join()).build());
+                    call.onCompleted();
+                  }
+                })
+            .addService(
+                new CounterServiceGrpc.CounterServiceImplBase() {
+                  @Override
+                  public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
+                    received.complete(request);
+                    call.onNext(RecordResponse.getDefaultInstance());
+                    call.onCompleted();
+                  }
+                })
+            .build()
+            .start();
+    String address = "127.0.0.1:" + other.getPort();
+    FakeShards shards =
+        new FakeShards(new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2");
+    try (TcpShards servers = new TcpShards(shards, "shard-1");
+        EventLoop loop = NetworkLoop.start("shard-calls-test");
+        SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
+      shards.join("shard-2", address);
+      await().until(() -> cluster.topology().addresses().size() == 2);
+      reported.complete(cluster.topology().topology().toBuilder().setCluster("other").build());
+
+      assertThatThrownBy(
+              () ->
+                  CounterServiceGrpc.newBlockingStub(cluster.channel(address))
+                      .record(RecordRequest.getDefaultInstance()))
+          .hasMessage("UNAVAILABLE: the server belongs to another cluster");
+      assertThat(received).isNotDone();
+    } finally {
+      other.shutdownNow();
     }
   }
 

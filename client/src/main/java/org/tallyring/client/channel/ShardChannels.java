@@ -10,12 +10,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.thread.DaemonThreads;
 
 /**
  * The channels of a client or an aggregator to the servers. {@link ChannelCache} replaces those
@@ -29,6 +32,11 @@ public final class ShardChannels implements AutoCloseable {
   private static final int MAX_INBOUND_MESSAGE_BYTES = 16 << 20;
 
   private static final long CLOSE_SECONDS = 2;
+
+  private final DaemonThreads resolverThreads = new DaemonThreads("tallyring-resolver");
+
+  /** Replaces gRPC's shared executor, whose threads outlive the channels. */
+  private final ExecutorService resolver = Executors.newCachedThreadPool(resolverThreads);
 
   private final ChannelCache channels;
   private final ChannelCache lastingChannels;
@@ -70,6 +78,7 @@ public final class ShardChannels implements AutoCloseable {
                 .apply(address)
                 .disableRetry()
                 .directExecutor()
+                .offloadExecutor(resolver)
                 .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES);
     channels = caches.apply(configured);
     lastingChannels = caches.apply(configured);
@@ -122,6 +131,10 @@ public final class ShardChannels implements AutoCloseable {
       return cause.getMessage();
     }
     @Nullable String description = status.getDescription();
+    // gRPC catches what its own code throws, such as the error for a missing class.
+    if (status.getCause() instanceof Error cause) {
+      return description == null ? cause.toString() : description + " (" + cause + ")";
+    }
     return description == null ? String.valueOf(failure.getMessage()) : description;
   }
 
@@ -139,5 +152,7 @@ public final class ShardChannels implements AutoCloseable {
       // The channels terminate in the background. Preserve the interrupt for the caller.
       Thread.currentThread().interrupt();
     }
+    resolver.shutdown();
+    resolverThreads.awaitEnd();
   }
 }

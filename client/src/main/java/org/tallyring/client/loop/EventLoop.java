@@ -1,6 +1,7 @@
 package org.tallyring.client.loop;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
@@ -8,8 +9,8 @@ import java.util.concurrent.Executor;
  * clock makes timeout tests deterministic.
  *
  * <p>Tasks run one at a time, in submission order. All methods may be called from any thread. A
- * task that throws is logged as a bug and does not stop the loop. After {@link #close()}, tasks are
- * dropped silently, because network responses may still arrive.
+ * task that throws is logged as a bug, and stops the loop only after {@link #stopOnFailure}. After
+ * {@link #close()}, tasks are dropped silently, because network responses may still arrive.
  */
 public interface EventLoop extends Executor, AutoCloseable {
 
@@ -22,6 +23,27 @@ public interface EventLoop extends Executor, AutoCloseable {
 
   /** The loop's monotonic clock in nanoseconds, from an arbitrary origin. */
   long nanoTime();
+
+  /**
+   * Makes the loop drop all tasks once one has thrown, because its state may then be inconsistent.
+   *
+   * @return completes with what the task threw, or when the loop's thread dies. No task runs after
+   *     that, so its dependents may use the state that is confined to the loop
+   */
+  default CompletableFuture<Throwable> stopOnFailure() {
+    return new CompletableFuture<>();
+  }
+
+  /** Throws the failure of a future in a task, because a future swallows what its stages throw. */
+  default void supervise(CompletableFuture<?> stages) {
+    var unused =
+        stages.whenComplete(
+            (result, failure) -> {
+              if (failure != null) {
+                execute(stages::join);
+              }
+            });
+  }
 
   /** Drops the queued tasks and stops accepting new ones. */
   @Override

@@ -9,11 +9,12 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.FastThreadLocalThread;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.thread.DaemonThreads;
 
 /**
  * An {@link EventLoop} whose thread also does the I/O of the channels passed to {@link #connect}.
@@ -28,21 +29,33 @@ public final class NetworkLoop implements EventLoop {
 
   private final String name;
   private final MultiThreadIoEventLoopGroup thread;
+  private final DaemonThreads daemon = new DaemonThreads(this::newThread);
+  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+  private volatile boolean stopsOnFailure;
   private volatile boolean closed;
 
   private NetworkLoop(String name) {
     this.name = name;
-    ThreadFactory daemon =
-        task -> {
-          Thread created = new FastThreadLocalThread(task, name);
-          created.setDaemon(true);
-          return created;
-        };
     thread =
         new MultiThreadIoEventLoopGroup(
             1,
             daemon,
             Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+  }
+
+  private Thread newThread(Runnable netty) {
+    return new FastThreadLocalThread(
+        () -> {
+          try {
+            netty.run();
+          } finally {
+            // Netty logs an error in its own code, and then ends the thread.
+            if (!closed) {
+              stop(new IllegalStateException("the thread " + name + " has died"));
+            }
+          }
+        },
+        name);
   }
 
   /** Starts a loop on a new daemon thread, with the system clock. */
@@ -81,19 +94,41 @@ public final class NetworkLoop implements EventLoop {
   }
 
   @Override
+  public CompletableFuture<Throwable> stopOnFailure() {
+    stopsOnFailure = true;
+    return failure;
+  }
+
+  /** Also waits for the end of the thread. */
+  @Override
   public void close() {
     closed = true;
     var unused = thread.shutdownGracefully(0, 0, TimeUnit.NANOSECONDS);
+    daemon.awaitEnd();
   }
 
   private void run(Runnable task) {
-    if (closed) {
+    if (closed || failure.isDone()) {
       return;
     }
     try {
       task.run();
-    } catch (RuntimeException | Error bug) {
-      logger.error("A task of {} failed; this is a bug, please report it.", name, bug);
+    } catch (Throwable bug) {
+      if (stopsOnFailure) {
+        stop(bug);
+      } else {
+        logger.error("A task of {} failed; this is a bug, please report it.", name, bug);
+      }
     }
+  }
+
+  private void stop(Throwable cause) {
+    // First, because logging can fail for the same reason.
+    failure.complete(cause);
+    logger.error(
+        "{} has stopped. Restart the application, and report this as a bug unless the cause is"
+            + " a missing class or a lack of memory.",
+        name,
+        cause);
   }
 }

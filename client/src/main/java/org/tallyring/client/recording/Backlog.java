@@ -60,12 +60,19 @@ final class Backlog {
   private final Set<String> heldMetrics = ConcurrentHashMap.newKeySet();
 
   // Guarded by this.
-  private List<Entry> arrivals = new ArrayList<>();
+  private Deque<Entry> arrivals = new ArrayDeque<>();
   private long added;
   private boolean closed;
+  private @Nullable TallyringException stopped;
 
   // Confined to the loop.
   private Deque<Entry> waiting = new ArrayDeque<>();
+
+  /**
+   * The rows that a drain has yet to release. A field, so that none is lost if the drain throws.
+   */
+  private Deque<Entry> draining = new ArrayDeque<>();
+
   private final List<Barrier> barriers = new ArrayList<>();
   private boolean polling;
 
@@ -101,6 +108,10 @@ final class Backlog {
       @Nullable CompletableFuture<RecordResult> future) {
     if (closed) {
       throw new IllegalStateException("client: closed (expected: open)");
+    }
+    if (stopped != null) {
+      results.fail(new Entry(added++, row, bytes, location, future, 0), stopped);
+      return;
     }
     if (heldMetrics.isEmpty()) {
       // A busy caller waits for the lock during each drain. Holding its row would hold the next
@@ -143,6 +154,16 @@ final class Backlog {
     closed = true;
   }
 
+  /** Fails the held rows and all further ones, after the loop has stopped. */
+  synchronized void stop(TallyringException cause) {
+    stopped = cause;
+    for (Deque<Entry> entries : List.of(waiting, draining, arrivals)) {
+      for (; !entries.isEmpty(); entries.remove()) {
+        results.fail(entries.element(), cause);
+      }
+    }
+  }
+
   /** Completes on the loop when the rows added so far are in their lanes or have failed. */
   CompletableFuture<Void> passed() {
     Barrier barrier = new Barrier(added(), new CompletableFuture<>());
@@ -163,7 +184,7 @@ final class Backlog {
   }
 
   private void poll() {
-    var unused =
+    loop.supervise(
         catalog
             .refresh()
             .thenRunAsync(
@@ -173,7 +194,7 @@ final class Backlog {
                     loop.schedule(this::poll, LOOKUP_INTERVAL);
                   }
                 },
-                loop);
+                loop));
   }
 
   /**
@@ -182,14 +203,13 @@ final class Backlog {
    */
   private boolean drain(boolean afterLookup) {
     takeArrivals();
-    Deque<Entry> earlier = waiting;
+    draining = waiting;
     waiting = new ArrayDeque<>();
     Set<String> blocked = new HashSet<>();
-    earlier.forEach(entry -> release(entry, blocked, afterLookup));
+    releaseAll(draining, blocked, afterLookup);
     boolean remaining;
     synchronized (this) {
-      arrivals.forEach(entry -> release(entry, blocked, afterLookup));
-      arrivals.clear();
+      releaseAll(arrivals, blocked, afterLookup);
       remaining = !waiting.isEmpty();
       holdsAll = remaining && blocksAll(waiting.element(), afterLookup);
       heldMetrics.retainAll(blocked);
@@ -200,6 +220,13 @@ final class Backlog {
 
   private static boolean blocksAll(Entry entry, boolean afterLookup) {
     return !afterLookup || entry.location != null;
+  }
+
+  private void releaseAll(Deque<Entry> entries, Set<String> blocked, boolean afterLookup) {
+    while (!entries.isEmpty()) {
+      release(entries.element(), blocked, afterLookup);
+      entries.remove();
+    }
   }
 
   private void release(Entry entry, Set<String> blocked, boolean afterLookup) {
@@ -233,11 +260,12 @@ final class Backlog {
     TallyringException cause = null;
     while (!waiting.isEmpty() && waiting.element().recordedAt - recordedBy <= 0) {
       cause = cause == null ? timeout.get() : cause;
-      Entry entry = waiting.remove();
+      Entry entry = waiting.element();
       fail(
           entry,
           Objects.requireNonNullElse(
               entry.location == null ? catalog.missing(entry.row) : null, cause));
+      waiting.remove();
     }
     completeBarriers();
   }
@@ -253,10 +281,10 @@ final class Backlog {
   }
 
   private void takeArrivals() {
-    List<Entry> taken;
+    Deque<Entry> taken;
     synchronized (this) {
       taken = arrivals;
-      arrivals = new ArrayList<>();
+      arrivals = new ArrayDeque<>();
     }
     waiting.addAll(taken);
   }

@@ -58,6 +58,9 @@ final class Batch {
   /** Whether it was reported as in doubt. Its sequence number must still be settled. */
   boolean timedOut;
 
+  /** The rows whose failure was reported, so that a task that throws causes no second report. */
+  final BitSet reported = new BitSet(0);
+
   Batch(
       Columns columns,
       @Nullable CompletableFuture<RecordResult> @Nullable [] futures,

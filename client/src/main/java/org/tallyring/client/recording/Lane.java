@@ -138,6 +138,7 @@ final class Lane {
   }
 
   private void enqueue(Batch batch) {
+    results.hold(batch);
     sealed.add(batch);
     loop.execute(this::accept);
   }

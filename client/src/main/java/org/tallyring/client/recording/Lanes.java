@@ -1,5 +1,6 @@
 package org.tallyring.client.recording;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +41,12 @@ final class Lanes implements ShardStream.Listener {
   private final ByteBudget budget;
   private final Results results;
   private final ShardStreams streams;
-  private final ThreadLocal<KeyHash> hash;
+  private final String namespace;
+
+  /** Weak, or each thread that has recorded would retain the client's class loader. */
+  @SuppressWarnings("ThreadLocalUsage") // Each namespace has its own hasher.
+  private final ThreadLocal<WeakReference<KeyHash>> hasher = new ThreadLocal<>();
+
   private final IntFunction<Lane> newLane;
   private final AtomicBoolean lingering = new AtomicBoolean();
   private final AtomicBoolean sealingAwaited = new AtomicBoolean();
@@ -72,7 +78,7 @@ final class Lanes implements ShardStream.Listener {
     this.budget = budget;
     this.results = results;
     streams = new ShardStreams(feed, channels, loop, this);
-    hash = ThreadLocal.withInitial(() -> new KeyHash(settings.namespace()));
+    namespace = settings.namespace();
     newLane =
         range -> new Lane(range, settings, loop, streams, results, feed::current, counts, random);
     lingeringSince = loop.nanoTime();
@@ -93,7 +99,7 @@ final class Lanes implements ShardStream.Listener {
     if (location != null && !fromSource) {
       fromSource = true;
     }
-    long keyHash = hash.get().hash(row.key());
+    long keyHash = hash(row.key());
     Ring current = ring;
     int range = current.ranges.rangeOf(keyHash);
     boolean isEmpty = row.kind() == Row.Kind.SKIPPED;
@@ -110,6 +116,16 @@ final class Lanes implements ShardStream.Listener {
       case REPEATED -> budget.release(bytes);
       case ADDED -> {}
     }
+  }
+
+  private long hash(byte[] key) {
+    WeakReference<KeyHash> cached = hasher.get();
+    KeyHash own = cached == null ? null : cached.get();
+    if (own == null) {
+      own = new KeyHash(namespace);
+      hasher.set(new WeakReference<>(own));
+    }
+    return own.hash(key);
   }
 
   /**
@@ -252,7 +268,8 @@ final class Lanes implements ShardStream.Listener {
       next.lanes.forEach(lane -> lane.intake().close());
     }
     ring = next;
-    var unused = flush().thenRun(() -> moved.forEach(batch -> batch.settled.complete(null)));
+    moved.forEach(results::release);
+    loop.supervise(flush().thenRun(() -> moved.forEach(batch -> batch.settled.complete(null))));
   }
 
   private void move(Batch batch, Ring next) {
@@ -263,7 +280,7 @@ final class Lanes implements ShardStream.Listener {
     List<Row> rows = batch.columns.toRows();
     for (int i = 0; i < rows.size(); i++) {
       Row row = rows.get(i);
-      long keyHash = hash.get().hash(row.key());
+      long keyHash = hash(row.key());
       Intake intake = next.lanes.get(next.ranges.rangeOf(keyHash)).intake();
       var future = batch.futures == null || i >= batch.futures.length ? null : batch.futures[i];
       for (int left = batch.columns.increments(i); left > 0; left--) {
@@ -271,7 +288,6 @@ final class Lanes implements ShardStream.Listener {
         budget.charge(result == Intake.AppendResult.REPEATED ? 0 : row.bytes());
       }
     }
-    results.release(batch);
   }
 
   /** See {@link LaneFailures#expire}. */

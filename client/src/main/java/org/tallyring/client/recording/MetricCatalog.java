@@ -158,6 +158,7 @@ public final class MetricCatalog {
                           failure == null
                               ? new Snapshot(requestedAt, new RowResolver(definition), null)
                               : failed(requestedAt, failure));
+      loop.supervise(refreshing);
     }
     return refreshing;
   }

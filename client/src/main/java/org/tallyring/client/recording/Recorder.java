@@ -25,7 +25,7 @@ import org.tallyring.proto.v1.ErrorReason;
  * enters the {@link Lanes}, directly or through the {@link Backlog}. Only a full budget blocks the
  * caller. Thread-safe.
  */
-public final class Recorder implements AutoCloseable {
+public final class Recorder {
 
   /** The estimated size of a future and its callbacks. */
   private static final int FUTURE_BYTES = 96;
@@ -41,7 +41,7 @@ public final class Recorder implements AutoCloseable {
   private final Function<ClusterTopology, Lanes> newLanes;
   private final Consumer<ClusterTopology> listener = this::topologyChanged;
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final CompletableFuture<Object> ended = new CompletableFuture<>();
 
   /** Null until the first topology snapshot gives the number of ranges. */
   private volatile @Nullable Lanes lanes;
@@ -233,7 +233,13 @@ public final class Recorder implements AutoCloseable {
                   Lanes open = lanes;
                   return open == null ? CompletableFuture.completedFuture(null) : open.flush();
                 });
-    return CompletableFuture.anyOf(settled, ended);
+    return unlessEnded(settled);
+  }
+
+  /** Completes after some work on the loop, or when the recorder has ended. It never fails. */
+  private CompletableFuture<?> unlessEnded(CompletableFuture<?> work) {
+    loop.supervise(work);
+    return CompletableFuture.anyOf(work, ended).exceptionallyCompose(bug -> ended);
   }
 
   /** Seals all open batches without lingering. */
@@ -249,8 +255,7 @@ public final class Recorder implements AutoCloseable {
    */
   public CompletableFuture<?> abort(long recordedBy, String limit) {
     sendNow();
-    return CompletableFuture.anyOf(
-        CompletableFuture.runAsync(() -> expire(recordedBy, limit), loop), ended);
+    return unlessEnded(CompletableFuture.runAsync(() -> expire(recordedBy, limit), loop));
   }
 
   /** The cumulative outcomes of the increments. */
@@ -315,25 +320,40 @@ public final class Recorder implements AutoCloseable {
 
   /**
    * Stops accepting increments, flushes, and fails those that are unacknowledged at their deadline.
+   *
+   * @return completes when every increment has an outcome, and its report is queued
    */
-  @Override
-  public void close() {
-    if (!closing.compareAndSet(false, true)) {
-      ended.join();
-      return;
+  public CompletableFuture<?> close() {
+    if (closing.compareAndSet(false, true)) {
+      budget.close();
+      backlog.close();
+      loop.supervise(
+          backlog
+              .passed()
+              .thenRun(() -> withLanes(Lanes::closeIntakes))
+              .thenCompose(closed -> flush())
+              .thenRunAsync(
+                  () -> {
+                    withLanes(Lanes::close);
+                    feed.removeListener(listener);
+                    ended.complete(null);
+                  },
+                  loop));
     }
-    budget.close();
-    backlog.close();
-    backlog.passed().join();
-    withLanes(Lanes::closeIntakes);
-    flush().join();
-    loop.execute(
-        () -> {
-          withLanes(Lanes::close);
-          feed.removeListener(listener);
-          ended.complete(null);
-        });
-    ended.join();
+    return ended.copy();
+  }
+
+  /** Fails all increments without an outcome, and all further ones, after the loop has stopped. */
+  public synchronized void stop(TallyringException cause) {
+    try {
+      results.stopSource(cause);
+      backlog.stop(cause);
+      // Callers then add their rows to the backlog.
+      withLanes(Lanes::closeIntakes);
+      results.failAll(cause);
+    } finally {
+      ended.complete(null);
+    }
   }
 
   private void topologyChanged(ClusterTopology topology) {

@@ -102,7 +102,7 @@ final class RecordingCounts {
   private static void notifySafely(Runnable listener) {
     try {
       listener.run();
-    } catch (RuntimeException failure) {
+    } catch (Throwable failure) {
       logger.error("A metrics listener failed; recording is not affected.", failure);
     }
   }

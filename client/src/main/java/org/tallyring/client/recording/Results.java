@@ -3,7 +3,9 @@ package org.tallyring.client.recording;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
@@ -40,6 +42,12 @@ final class Results {
   /** The number of acknowledged batches whose futures are not all completed yet. */
   private final AtomicInteger undelivered = new AtomicInteger();
 
+  /**
+   * The sealed batches that are not released. A task that throws may have taken a batch out of its
+   * lane, so the lanes cannot tell which are left.
+   */
+  private final Set<Batch> held = ConcurrentHashMap.newKeySet();
+
   /** The failure that stopped recording from a source; null if there is none. */
   private volatile @Nullable TallyringException broken;
 
@@ -62,6 +70,18 @@ final class Results {
     this.counts = counts;
   }
 
+  /** Tracks a new batch until it is released. From any thread. */
+  void hold(Batch batch) {
+    held.add(batch);
+  }
+
+  /** Fails all batches, after the loop has stopped. */
+  void failAll(TallyringException cause) {
+    TallyringException inDoubt =
+        TallyringException.inDoubt("sent, but " + cause.getMessage(), cause.getCause());
+    held.forEach(batch -> fail(batch, batch.sentBefore ? inDoubt : cause));
+  }
+
   /**
    * Completes an acknowledged batch.
    *
@@ -70,8 +90,9 @@ final class Results {
    * @param nanos the latency since its first increment was recorded
    */
   void succeed(Batch batch, BitSet duplicateRows, @Nullable RowResults rowResults, long nanos) {
-    budget.release(batch.bytes);
+    releaseBytes(batch);
     if (batch.timedOut) {
+      release(batch);
       return;
     }
     // An increment has counted if any of its amounts has.
@@ -93,6 +114,7 @@ final class Results {
     if (futures != null) {
       deliver(batch.columns, futures, duplicateRows, rowResults, rejected);
     }
+    release(batch);
     batch.settled.complete(null);
   }
 
@@ -163,13 +185,14 @@ final class Results {
   }
 
   void fail(Batch batch, TallyringException cause) {
-    budget.release(batch.bytes);
+    releaseBytes(batch);
     if (!batch.timedOut) {
       failCallers(batch, row -> cause, row -> true);
     }
+    release(batch);
   }
 
-  /** Fails a row that never entered a batch. */
+  /** Fails a row that never entered a batch. From any thread. */
   void fail(Backlog.Entry entry, TallyringException cause) {
     budget.release(entry.bytes());
     report(entry.row().toIncrement(), 1, entry.future(), cause);
@@ -185,9 +208,15 @@ final class Results {
     batch.futures = null;
   }
 
-  /** Releases the budget of a batch that has no callers left to notify. */
+  /** Releases a batch that has no callers left to notify. */
   void release(Batch batch) {
+    releaseBytes(batch);
+    held.remove(batch);
+  }
+
+  private void releaseBytes(Batch batch) {
     budget.release(batch.bytes);
+    batch.bytes = 0;
   }
 
   /** Fails the invalid rows and removes them from the batch. */
@@ -211,6 +240,7 @@ final class Results {
       Arrays.fill(futures, kept, futures.length, null);
     }
     batch.columns = batch.columns.without(rows);
+    batch.reported.clear();
   }
 
   private void failCallers(
@@ -221,7 +251,7 @@ final class Results {
     int failedRows = 0;
     boolean unknownMetric = false;
     for (int row = 0; row < columns.rows(); row++) {
-      if (isSelected.test(row)) {
+      if (isSelected.test(row) && !batch.reported.get(row)) {
         TallyringException cause = causes.apply(row);
         if (!columns.isJoined(row)) {
           report(
@@ -230,6 +260,7 @@ final class Results {
               futures == null || row >= futures.length ? null : futures[row],
               cause);
         }
+        batch.reported.set(row);
         unknownMetric |= cause.reason() == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND;
         failedRows++;
       }

@@ -141,9 +141,10 @@ public final class ClusterTopology {
         .anyMatch(range -> range.getOwner().equals(shard.getId()));
   }
 
-  /** Whether a topology has another range count or cluster id. Shards before 0.5.0 report no id. */
+  /** Whether a topology has another name, range count or id. Shards before 0.5.0 report no id. */
   boolean isOtherCluster(Topology other) {
     return message.getRangeCount() != other.getRangeCount()
+        || !cluster().equals(other.getCluster())
         || (bothHaveIds(other) && !message.getClusterId().equals(other.getClusterId()));
   }
 

@@ -1,5 +1,6 @@
 package org.tallyring.client.topology;
 
+import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
@@ -70,7 +71,7 @@ final class Subscription
     if (!ended && open != null) {
       open.cancel(reason, null);
     }
-    end(null);
+    end(Status.CANCELLED.withDescription(reason).asRuntimeException());
   }
 
   @Override

@@ -1,11 +1,15 @@
 package org.tallyring.client.topology;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,8 +39,11 @@ import org.tallyring.proto.v1.Topology;
  * grow, so a snapshot with a lower epoch is ignored. Between equal epochs, the feed follows one
  * subscription, the source, so that a lagging server cannot undo a change. Another subscription
  * becomes the source if it is the first to report a higher epoch or a shard's departure, or if the
- * source ends or loses its connection to ZooKeeper. A new cluster of the same name is adopted once
- * no subscription reports the current one.
+ * source ends or loses its connection to ZooKeeper.
+ *
+ * <p><b>Identity.</b> The feed stays with the cluster of its first snapshot, because any cluster
+ * can take over the address of a former shard. Only a seed leads it to a new cluster of the same
+ * name, once no subscription reports the current one.
  *
  * <p>Thread-safe. All events are handled on the loop; listeners are called there and must not
  * block.
@@ -44,6 +51,8 @@ import org.tallyring.proto.v1.Topology;
 public final class TopologyFeed implements AutoCloseable {
 
   private static final Logger logger = LoggerFactory.getLogger(TopologyFeed.class);
+
+  static final String OTHER_CLUSTER = "the server belongs to another cluster";
 
   private static final Duration FIRST_DELAY = Duration.ofMillis(50);
   private static final Duration MAX_DELAY = Duration.ofSeconds(1);
@@ -88,9 +97,14 @@ public final class TopologyFeed implements AutoCloseable {
   private final Set<String> departedSeeds = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean watchingShards = new AtomicBoolean();
+  private final Map<String, ClusterCheck> checks = new ConcurrentHashMap<>();
 
   // The rest is confined to the loop.
   private final List<Subscription> subscriptions = new ArrayList<>();
+
+  /** The addresses that were logged as belonging to another cluster. */
+  private final Set<String> foreign = new HashSet<>();
+
   private int nextCandidate;
   private int nextBackup;
   private @Nullable Subscription main;
@@ -160,6 +174,17 @@ public final class TopologyFeed implements AutoCloseable {
   /** The addresses of the {@link #seeds()}, and then of the live shards. */
   public List<String> servers() {
     return List.copyOf(withShards(seeds()));
+  }
+
+  /**
+   * Wraps the channel to an address, so that its calls fail with UNAVAILABLE instead of reaching a
+   * server of another cluster.
+   */
+  public Channel withinCluster(String address, Channel channel) {
+    return ClientInterceptors.intercept(
+        channel,
+        checks.computeIfAbsent(
+            address, absent -> new ClusterCheck(seeds.contains(address), this::current)));
   }
 
   /** Tracks which of the {@link #servers()} can be reached. Use it only on the loop. */
@@ -317,7 +342,7 @@ public final class TopologyFeed implements AutoCloseable {
 
   private void offerOthers() {
     for (Subscription subscription : subscriptions) {
-      if (subscription != source) {
+      if (subscription != source || subscription.latest != current) {
         offer(subscription, false);
       }
     }
@@ -331,14 +356,29 @@ public final class TopologyFeed implements AutoCloseable {
         && known != null
         && !offered.isOutOfTouch()
         && subscriptions.contains(from)
+        && !isForeign(from, offered.message())
         && subscriptions.stream()
             .allMatch(any -> any.latest == null || any.latest.isBehind(known))) {
       accept(from, offered);
     }
   }
 
+  /** Whether a remembered address reports another cluster. */
+  private boolean isForeign(Subscription from, Topology message) {
+    ClusterTopology known = current;
+    return known != null && !seeds.contains(from.address) && known.isReplacedBy(message);
+  }
+
   private void accept(Subscription from, ClusterTopology topology) {
     ClusterTopology previous = current;
+    if (previous != null && previous.isReplacedBy(topology.message())) {
+      logger.warn(
+          "The configured server {} belongs to a new cluster with the id {}, which replaces {}."
+              + " Writes and reads now go there; if it was not rebuilt, correct the list of servers.",
+          from.address,
+          topology.message().getClusterId(),
+          previous.message().getClusterId());
+    }
     if (source == null
         || previous == null
         || !previous.addresses().containsAll(topology.addresses())) {
@@ -365,6 +405,8 @@ public final class TopologyFeed implements AutoCloseable {
     Set<String> servers = withShards(seeds);
     channels.retainOnly(servers);
     reachability.retainOnly(servers);
+    checks.keySet().retainAll(servers);
+    foreign.retainAll(servers);
   }
 
   private void replaceMain(Subscription ended, @Nullable Throwable failure) {
@@ -412,6 +454,10 @@ public final class TopologyFeed implements AutoCloseable {
       ClusterTopology topology;
       try {
         topology = ClusterTopology.of(message);
+        if (isForeign(from, message)) {
+          leaveForeign(from);
+          return;
+        }
         if (known != null && !topology.cluster().equals(known.cluster())) {
           throw new IllegalArgumentException(
               "cluster: " + topology.cluster() + " (expected: " + known.cluster() + ")");
@@ -441,6 +487,15 @@ public final class TopologyFeed implements AutoCloseable {
       addBackups();
     }
 
+    private void leaveForeign(Subscription from) {
+      if (foreign.add(from.address)) {
+        logger.warn(
+            "The former shard address {} belongs to another cluster, and is not used.",
+            from.address);
+      }
+      from.abandon(OTHER_CLUSTER);
+    }
+
     @Override
     public void ended(Subscription subscription, @Nullable Throwable failure) {
       subscriptions.remove(subscription);
@@ -450,8 +505,9 @@ public final class TopologyFeed implements AutoCloseable {
       if (subscription == source) {
         source = null;
         disconnectedSince = loop.nanoTime();
-        offerOthers();
       }
+      // A seed's new cluster may have waited for the end of this subscription.
+      offerOthers();
       if (subscription == main) {
         replaceMain(subscription, failure);
       }

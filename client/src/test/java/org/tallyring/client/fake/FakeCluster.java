@@ -75,7 +75,8 @@ public final class FakeCluster implements AutoCloseable {
   private volatile boolean oneProcess;
   private volatile boolean forwards;
 
-  private final String prefix = "fake-" + UUID.randomUUID();
+  private String prefix = "fake-" + UUID.randomUUID();
+  private int firstPort = 7071;
   private String clusterId = "first";
   private int rangeCount;
   private String[] owners;
@@ -138,6 +139,14 @@ public final class FakeCluster implements AutoCloseable {
     restores++;
     createRanges(ranges);
     backup.forEach(ledger -> ledger.copyTo(key -> ledger(rangeOf(key))));
+  }
+
+  /** Gives this stopped cluster another id, and the addresses of a cluster from one shard on. */
+  public synchronized FakeCluster takeOver(FakeCluster former, int fromShard) {
+    prefix = former.prefix;
+    firstPort = former.firstPort + fromShard;
+    clusterId = "unrelated";
+    return this;
   }
 
   /** The range of a key in the namespace "shop". */
@@ -273,7 +282,7 @@ public final class FakeCluster implements AutoCloseable {
   }
 
   public String address(int shard) {
-    return prefix + ":" + (7071 + shard);
+    return prefix + ":" + (firstPort + shard);
   }
 
   /** Moves a range to a shard and publishes the topology. */

@@ -42,6 +42,23 @@ final class EventLoopTest {
   }
 
   @Test
+  void aLoopThatStopsOnFailureRunsNothingAfterATaskHasThrown() {
+    CompletableFuture<String> never = new CompletableFuture<>();
+    Error thrown = new NoClassDefFoundError("thrown by the test");
+    try (EventLoop loop = NetworkLoop.start("a-name")) {
+      CompletableFuture<Throwable> failure = loop.stopOnFailure();
+      loop.execute(
+          () -> {
+            loop.execute(() -> never.complete("ran"));
+            throw thrown;
+          });
+
+      assertThat(failure.join()).isSameAs(thrown);
+    }
+    assertThat(never).isNotDone();
+  }
+
+  @Test
   void closeDropsTasksAndStopsTheThread() throws InterruptedException {
     EventLoop loop = NetworkLoop.start("a-name");
     CompletableFuture<Thread> thread = new CompletableFuture<>();

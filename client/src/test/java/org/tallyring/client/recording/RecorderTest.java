@@ -2,7 +2,6 @@ package org.tallyring.client.recording;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 import static org.tallyring.client.recording.RecorderHarness.failureOf;
 
 import java.nio.charset.StandardCharsets;
@@ -560,15 +559,10 @@ final class RecorderTest {
   @Test
   void closeFlushesAndRejectsNewIncrements() {
     CompletableFuture<RecordResult> last = harness.record("a", 1);
-    CompletableFuture<Void> closing =
-        CompletableFuture.runAsync(harness.recorder::close, task -> new Thread(task).start());
-    await()
-        .until(
-            () -> {
-              harness.loop.runAll();
-              return closing.isDone();
-            });
+    CompletableFuture<?> closing = harness.recorder.close();
+    harness.loop.runAll();
 
+    assertThat(closing).isCompleted();
     assertThat(last).isCompletedWithValue(RecordResult.APPLIED);
     assertThatThrownBy(() -> harness.record("a", 1)).isInstanceOf(IllegalStateException.class);
     assertThat(harness.recorder.bytesInFlight()).isZero();

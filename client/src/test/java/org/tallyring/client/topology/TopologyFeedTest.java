@@ -218,6 +218,18 @@ final class TopologyFeedTest {
   }
 
   @Test
+  void aRememberedAddressDoesNotLeadToAnotherCluster() {
+    Topology own = latest();
+    cluster.close();
+    try (FakeCluster other = new FakeCluster(4, 2, loop).takeOver(cluster, 1).start()) {
+      loop.advance(Duration.ofMinutes(1));
+
+      assertThat(latest()).isEqualTo(own);
+      assertThat(other.watchers(0) + other.watchers(1)).isZero();
+    }
+  }
+
+  @Test
   void aPausedSeedDelaysTheFirstSnapshotOnlyBriefly() {
     cluster.pause(0);
     for (int first = 0; first < 2; first++) {

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.thread.TimerThread;
 
 /**
  * Caches one gRPC channel per address, opened on first use. Thread-safe.
@@ -59,6 +60,7 @@ public final class ChannelCache {
   private final Duration replyTimeout;
   private final @Nullable Duration checkAfterIdle;
   private final Map<String, Cached> channels = new ConcurrentHashMap<>();
+  private final TimerThread timer = new TimerThread("tallyring-connections");
   private volatile boolean closed;
 
   /**
@@ -118,17 +120,18 @@ public final class ChannelCache {
     }
     // Calls in flight on an earlier connection still complete.
     known.channel.shutdown();
+    // Not the record's equals, after which JDK 17 retains the class loader of the channels.
     return channels.compute(
             address,
             (same, current) ->
-                current == null || current.equals(known)
+                current == null || current.channel.equals(known.channel)
                     ? open(address, known.timeout.hasExpired())
                     : current)
         .channel;
   }
 
   private Cached open(String address, boolean afterTimeout) {
-    ConnectTimeout timeout = new ConnectTimeout(address, handshakeTimeout, afterTimeout);
+    ConnectTimeout timeout = new ConnectTimeout(address, handshakeTimeout, afterTimeout, timer);
     ManagedChannelBuilder<?> builder =
         builder(address)
             .intercept(timeout)
@@ -145,7 +148,7 @@ public final class ChannelCache {
 
   private ManagedChannel buildChecked(
       ManagedChannelBuilder<?> builder, String address, Duration idle) {
-    IdleCheck check = new IdleCheck(address, idle, () -> builder(address).build());
+    IdleCheck check = new IdleCheck(address, idle, timer, () -> builder(address).build());
     ManagedChannel channel = builder.intercept(check).build();
     check.watch(channel);
     return channel;
@@ -182,6 +185,7 @@ public final class ChannelCache {
   /** Closes all connections, and returns their channels, which terminate in the background. */
   public List<ManagedChannel> close() {
     closed = true;
+    timer.close();
     return channels.values().stream().map(cached -> cached.channel.shutdownNow()).toList();
   }
 }

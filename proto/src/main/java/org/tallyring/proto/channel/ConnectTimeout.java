@@ -13,8 +13,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.thread.TimerThread;
 
 /**
  * Closes a channel that takes too long to connect, and gives its failed calls that reason.
@@ -27,31 +27,25 @@ final class ConnectTimeout implements ClientInterceptor {
 
   private final String address;
   private final Duration limit;
+  private final TimerThread timer;
   private volatile boolean expired;
 
   /** Whether the current outage is in the log. */
   private volatile boolean logged;
 
-  ConnectTimeout(String address, Duration limit, boolean logged) {
+  ConnectTimeout(String address, Duration limit, boolean logged, TimerThread timer) {
     this.address = address;
     this.limit = limit;
     this.logged = logged;
+    this.timer = timer;
   }
 
   /** Limits every connection attempt of the channel. */
   void watch(ManagedChannel channel) {
     ConnectivityState state = channel.getState(false);
-    CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
+    CompletableFuture<Void> changed = new CompletableFuture<>();
     if (state == ConnectivityState.CONNECTING) {
-      var unused =
-          timedOut
-              .completeOnTimeout(true, limit.toNanos(), TimeUnit.NANOSECONDS)
-              .thenAccept(
-                  late -> {
-                    if (late) {
-                      expire(channel);
-                    }
-                  });
+      timer.onTimeout(changed, limit, () -> expire(channel));
     } else if (state == ConnectivityState.READY) {
       logged = false;
     }
@@ -60,7 +54,7 @@ final class ConnectTimeout implements ClientInterceptor {
         () -> {
           // After a graceful shutdown, calls still wait for the connection, so the timer stays.
           if (!channel.isShutdown()) {
-            timedOut.complete(false);
+            changed.complete(null);
             watch(channel);
           }
         });

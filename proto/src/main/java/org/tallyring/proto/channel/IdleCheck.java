@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.thread.TimerThread;
 
 /**
  * Closes a connection that a NAT or firewall has dropped silently while it was idle. Keepalive
@@ -53,6 +54,7 @@ final class IdleCheck implements ClientInterceptor {
 
   private final String address;
   private final long idleNanos;
+  private final TimerThread timer;
   private final Supplier<ManagedChannel> newChannel;
   private final AtomicBoolean checking = new AtomicBoolean();
   private volatile @Nullable ManagedChannel watched;
@@ -62,8 +64,9 @@ final class IdleCheck implements ClientInterceptor {
    * @param idle the time without a response after which the connection is checked
    * @param newChannel opens another channel to the same address
    */
-  IdleCheck(String address, Duration idle, Supplier<ManagedChannel> newChannel) {
+  IdleCheck(String address, Duration idle, TimerThread timer, Supplier<ManagedChannel> newChannel) {
     this.address = address;
+    this.timer = timer;
     this.newChannel = newChannel;
     idleNanos = idle.toNanos();
   }
@@ -177,7 +180,9 @@ final class IdleCheck implements ClientInterceptor {
     return responded;
   }
 
-  private static CompletableFuture<Boolean> after(long nanos) {
-    return new CompletableFuture<Boolean>().completeOnTimeout(true, nanos, NANOSECONDS);
+  private CompletableFuture<Void> after(long nanos) {
+    CompletableFuture<Void> passed = new CompletableFuture<>();
+    timer.onTimeout(passed, Duration.ofNanos(nanos), () -> passed.complete(null));
+    return passed;
   }
 }

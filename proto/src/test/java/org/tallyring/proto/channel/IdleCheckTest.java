@@ -23,6 +23,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
@@ -49,6 +50,7 @@ final class IdleCheckTest {
           .build()
           .start();
 
+  private final TimerThread timer = new TimerThread("timer");
   private final CompletableFuture<ManagedChannel> second = new CompletableFuture<>();
 
   IdleCheckTest() throws IOException {}
@@ -57,6 +59,7 @@ final class IdleCheckTest {
   void close() throws IOException {
     healthy.shutdownNow();
     silent.close();
+    timer.close();
   }
 
   /** Returns a connecting channel that is always idle, and whose check uses the second port. */
@@ -65,6 +68,7 @@ final class IdleCheckTest {
         new IdleCheck(
             "the server",
             Duration.ZERO,
+            timer,
             () -> {
               second.complete(
                   Grpc.newChannelBuilder(

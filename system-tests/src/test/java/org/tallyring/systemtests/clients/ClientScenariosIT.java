@@ -75,7 +75,7 @@ final class ClientScenariosIT {
           Map.entry("127.0.0.1:port", false));
 
   /** The HTTP statuses of a proxy's own response that the libraries retry. */
-  private static final List<Integer> RETRIED = List.of(200, 408, 429, 500, 502, 503, 504);
+  private static final List<Integer> RETRIED = List.of(200, 408, 429, 500, 502, 503, 504, 522);
 
   private static final List<Integer> FINAL = List.of(302, 400, 401, 403, 404, 413);
 

@@ -24,7 +24,7 @@ public final class Nginx implements AutoCloseable {
 
   /** The statuses that {@link #respondWith} can inject. */
   private static final List<Integer> STATUSES =
-      List.of(200, 302, 400, 401, 403, 404, 408, 413, 429, 500, 502, 503, 504);
+      List.of(200, 302, 400, 401, 403, 404, 408, 413, 429, 500, 502, 503, 504, 522);
 
   private final Path directory;
   private final int port;
