@@ -106,10 +106,11 @@ class RecordTest(ClientTestCase):
                 self.assertIn("injected", logs.output[0])
 
     def test_a_log_handler_that_raises_ends_no_thread(self):
+        self.server.default = outcomes(200, "rejected")
         client = self.client(on_failure=None)
         with mock.patch("logging.Logger.handle", side_effect=OSError("injected")):
             for _ in range(2):
-                client.record("clicks", "")
+                client.record("clicks", "lamp")
                 self.flush(client)
 
     def test_a_new_cluster_is_logged(self):
