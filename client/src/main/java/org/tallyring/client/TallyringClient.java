@@ -192,6 +192,7 @@ public final class TallyringClient implements AutoCloseable {
    * Blocks until every increment recorded so far is acknowledged or has failed, at the latest until
    * its deadline, and its callbacks have run. It waits at most 5 seconds for a blocked callback.
    *
+   * @throws TallyringException if the client's thread is blocked beyond the deadline
    * @throws IllegalStateException if called from a client callback
    */
   public void flush() {
@@ -397,6 +398,7 @@ public final class TallyringClient implements AutoCloseable {
    * Stops accepting increments, blocks until those in flight are acknowledged or reach their
    * deadline, and releases all resources. Increments that are still unacknowledged then fail.
    *
+   * @throws TallyringException if the client's thread is blocked beyond the deadline
    * @throws IllegalStateException if called from a client callback
    */
   @Override
@@ -545,8 +547,10 @@ public final class TallyringClient implements AutoCloseable {
      * Builds the client, which connects in the background.
      *
      * @throws TallyringException if no servers are set, or a file is unreadable or invalid
+     * @throws IllegalStateException if a library is missing or incompatible; it names the remedy
      */
     public TallyringClient build() {
+      RequiredLibraries.check();
       settings.requireServers();
       Credentials credentials = settings.credentials();
       NetworkLoop loop = NetworkLoop.start("tallyring-client");
