@@ -5,7 +5,6 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
-import com.linecorp.armeria.common.grpc.protocol.GrpcHeaderNames;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -29,10 +28,8 @@ final class UnknownGrpcMethods implements DecoratingHttpServiceFunction {
     return HttpResponse.of(
         ResponseHeaders.builder(HttpStatus.OK)
             .set(HttpHeaderNames.CONTENT_TYPE, type)
-            .setInt(GrpcHeaderNames.GRPC_STATUS, Status.Code.UNIMPLEMENTED.value())
-            .set(
-                GrpcHeaderNames.GRPC_MESSAGE,
-                "unknown method. Check its name and the release of the server")
+            .setInt("grpc-status", Status.Code.UNIMPLEMENTED.value())
+            .set("grpc-message", "unknown method. Check its name and the release of the server")
             .endOfStream(true)
             .build());
   }
