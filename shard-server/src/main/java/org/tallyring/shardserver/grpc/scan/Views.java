@@ -88,7 +88,7 @@ final class Views {
 
   private abstract static class Holder {
     long usedAtMillis;
-    long idleMillis;
+    boolean superseded;
 
     abstract void forEachPart(ObjLongConsumer<Object> parts);
   }
@@ -180,7 +180,7 @@ final class Views {
         other -> {
           view.parts.putAll(other.parts);
           view.neededBytes = other.neededBytes;
-          other.idleMillis = SUPERSEDED_MILLIS;
+          other.superseded = true;
         });
     byShape.put(key.shape, view);
     holders.put(key, view);
@@ -244,14 +244,15 @@ final class Views {
     Holder holder = holders.remove(key);
     if (holder != null) {
       holder.usedAtMillis = nowMillis;
-      holder.idleMillis = IDLE_MILLIS;
+      holder.superseded = false;
       holders.put(key, holder);
     }
     return holder;
   }
 
   private static boolean isIdle(Holder holder, long nowMillis) {
-    return Math.abs(nowMillis - holder.usedAtMillis) >= holder.idleMillis;
+    long limit = holder.superseded ? SUPERSEDED_MILLIS : IDLE_MILLIS;
+    return Math.abs(nowMillis - holder.usedAtMillis) >= limit;
   }
 
   /**
@@ -290,7 +291,7 @@ final class Views {
     long budget = maxBytes.getAsLong();
     if (bytes > budget) {
       for (View view : List.copyOf(byShape.values())) {
-        if (view.idleMillis == SUPERSEDED_MILLIS) {
+        if (view.superseded) {
           holders.remove(view.key);
           drop(view);
         }
