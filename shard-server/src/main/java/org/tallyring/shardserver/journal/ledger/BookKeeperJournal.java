@@ -134,7 +134,7 @@ final class BookKeeperJournal implements RangeJournal {
 
   @Override
   public CompletableFuture<Void> settle() {
-    return entries.join();
+    return entries.flushTail();
   }
 
   @Override
@@ -185,7 +185,7 @@ final class BookKeeperJournal implements RangeJournal {
     if (affected.test(queue.segment().ledger())) {
       var unused =
           entries
-              .join()
+              .flushTail()
               .thenRun(
                   () -> {
                     if (affected.test(queue.segment().ledger())) {
@@ -293,7 +293,7 @@ final class BookKeeperJournal implements RangeJournal {
         .thenCompose(this::recordAsPending)
         .thenCompose(ledger -> SnapshotLedger.write(ledger, upTo, chunks))
         // The snapshot position must be in a segment, because replay starts there.
-        .thenCombine(entries.join(), (written, joined) -> footprint.addTo(written))
+        .thenCombine(entries.flushTail(), (written, joined) -> footprint.addTo(written))
         .thenCompose(
             written ->
                 record.change(
