@@ -23,6 +23,7 @@
     <module>connectors/mapping</module>
     <module>aggregator</module>
     <module>shard-server</module>
+    <module>shard-server/bookkeeper</module>
     <module>node</module>
     <module>integrations/bom</module>
     <module>integrations/client-shaded</module>
@@ -408,12 +409,17 @@
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-bookkeeper</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
         <artifactId>tallyring-aggregator</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-standalone</artifactId>
+        <artifactId>tallyring-node</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-standalone</artifactId>
+      <artifactId>tallyring-node</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

@@ -11,7 +11,7 @@
     <relativePath>../pom.xml</relativePath>
   </parent>
 
-  <artifactId>tallyring-standalone</artifactId>
+  <artifactId>tallyring-node</artifactId>
   <name>Tallyring: node</name>
   <description>Composes the servers into processes: a standalone, a node, or a single role.</description>
 
@@ -19,6 +19,10 @@
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-shard-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-bookkeeper</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-shard-server</artifactId>
   <name>Tallyring: shard server</name>
-  <description>The server that owns ranges: admission, journal, coordination, ownership, controller, gRPC.</description>
+  <description>The server that owns ranges: admission, coordination, ownership, controller, gRPC.</description>
 
   <properties>
     <test.tries>${test.model.tries}</test.tries>
@@ -67,10 +67,6 @@
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.bookkeeper</groupId>
-      <artifactId>bookkeeper-server</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -184,6 +180,19 @@
             </manifest>
           </archive>
         </configuration>
+        <executions>
+          <execution>
+            <!-- For the tests of the journal on BookKeeper. -->
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven resolves the jar even if maven.test.skip is set. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -28,13 +28,13 @@
     <!-- Provided, to keep it off the user's class path: the jar embeds it with its dependencies. -->
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-standalone</artifactId>
+      <artifactId>tallyring-node</artifactId>
       <scope>provided</scope>
       <!-- The cluster runs in memory. -->
       <exclusions>
         <exclusion>
-          <groupId>org.apache.bookkeeper</groupId>
-          <artifactId>*</artifactId>
+          <groupId>org.tallyring</groupId>
+          <artifactId>tallyring-bookkeeper</artifactId>
         </exclusion>
         <exclusion>
           <groupId>org.apache.curator</groupId>

@@ -15,8 +15,8 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Terminal;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.load.process.FreePorts;
-import org.tallyring.standalone.StandaloneCluster;
-import org.tallyring.standalone.StandaloneSettings;
+import org.tallyring.node.StandaloneCluster;
+import org.tallyring.node.StandaloneSettings;
 
 /**
  * Starts a temporary cluster on loopback and runs the common commands against it, so that the JVM

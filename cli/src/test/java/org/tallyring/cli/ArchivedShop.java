@@ -29,11 +29,11 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
 

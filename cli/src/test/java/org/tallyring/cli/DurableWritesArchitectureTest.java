@@ -15,7 +15,7 @@ final class DurableWritesArchitectureTest {
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
-          .importUrls(MainClasses.in("access", "cli", "export", "standalone", "storage"));
+          .importUrls(MainClasses.in("access", "cli", "export", "node", "storage"));
 
   @Test
   void onlyDurableFilesRenames() {

@@ -20,11 +20,11 @@ import org.apache.curator.retry.RetryOneTime;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.standalone.EnsembleZooKeeper;
-import org.tallyring.standalone.LocalZooKeeper;
-import org.tallyring.standalone.QuorumTls;
-import org.tallyring.standalone.ZooKeeperPeer;
-import org.tallyring.standalone.ZooKeeperPort;
+import org.tallyring.node.zookeeper.EnsembleZooKeeper;
+import org.tallyring.node.zookeeper.LocalZooKeeper;
+import org.tallyring.node.zookeeper.QuorumTls;
+import org.tallyring.node.zookeeper.ZooKeeperPeer;
+import org.tallyring.node.zookeeper.ZooKeeperPort;
 import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Waits;
 

@@ -22,7 +22,7 @@ import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.ExitCode;
-import org.tallyring.standalone.DataDirectory;
+import org.tallyring.node.DataDirectory;
 
 final class InitClusterTest {
 

@@ -24,7 +24,6 @@ final class SchedulersArchitectureTest {
         .check(
             new ClassFileImporter()
                 .importUrls(
-                    MainClasses.in(
-                        "access", "aggregator", "cli", "export", "kafka", "node", "standalone")));
+                    MainClasses.in("access", "aggregator", "cli", "export", "kafka", "node")));
   }
 }

@@ -16,13 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.node.PeerProbe.Peer;
+import org.tallyring.node.zookeeper.ZooKeeperSettings;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.server.ShardServer;
-import org.tallyring.standalone.ServerGroup;
-import org.tallyring.standalone.ShardSettings;
-import org.tallyring.standalone.ZooKeeperSettings;
 
 /**
  * Runs a bookie, a shard, an aggregator and optionally a ZooKeeper voter. Nodes provide each

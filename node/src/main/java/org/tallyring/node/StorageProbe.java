@@ -5,8 +5,8 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.client.ZKClientConfig;
-import org.tallyring.shardserver.coordination.CoordinationSettings;
-import org.tallyring.shardserver.coordination.ServerSelector;
+import org.tallyring.shardserver.coordination.curator.CoordinationSettings;
+import org.tallyring.shardserver.coordination.curator.ServerSelector;
 
 /**
  * Reports whether ZooKeeper and the bookies run, before a node's shard starts and after it stops.

@@ -1,4 +1,6 @@
-/** Runs all servers of one machine of a cluster in one JVM. */
+/**
+ * Composes the servers into processes: a {@link Node} of a cluster, or a {@link StandaloneCluster}.
+ */
 @NullMarked
 package org.tallyring.node;
 

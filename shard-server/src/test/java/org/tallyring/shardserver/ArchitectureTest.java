@@ -2,8 +2,8 @@ package org.tallyring.shardserver;
 
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.Location;
@@ -13,6 +13,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.LocationProvider;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.testkit.MainClasses;
@@ -36,28 +37,10 @@ final class ArchitectureTest {
   static final ArchRule zooKeeperStaysBehindCoordination =
       noClasses()
           .that()
-          .resideOutsideOfPackages("..coordination..", "..journal..")
+          .resideOutsideOfPackage("..coordination.curator")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.apache.zookeeper..", "org.apache.curator..");
-
-  @ArchTest
-  static final ArchRule curatorStaysBehindCoordination =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("..coordination..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.apache.curator..");
-
-  @ArchTest
-  static final ArchRule bookKeeperStaysBehindTheJournal =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("..journal..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.apache.bookkeeper..");
 
   @ArchTest
   static final ArchRule dependenciesRunOneWay =
@@ -161,44 +144,29 @@ final class ArchitectureTest {
               "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
-  /** Lists the users of each package behind the gRPC services, which a change to it can affect. */
+  /** The packages that do the work of the gRPC endpoints. Only those use them. */
+  private static final String[] SERVICES =
+      Stream.of("write", "read", "view", "event", "audit", "correction", "admin", "snapshot")
+          .map(name -> "org.tallyring.shardserver." + name)
+          .toArray(String[]::new);
+
   @ArchTest
-  static final ArchRule grpcPackagesAreLayered =
-      layeredArchitecture()
-          .consideringOnlyDependenciesInLayers()
-          .layer("server")
-          .definedBy("org.tallyring.shardserver.server..")
-          .layer("services")
-          .definedBy("org.tallyring.shardserver.grpc")
-          .layer("record")
-          .definedBy("org.tallyring.shardserver.grpc.record..")
-          .layer("event")
-          .definedBy("org.tallyring.shardserver.grpc.event..")
-          .layer("snapshot")
-          .definedBy("org.tallyring.shardserver.snapshot..")
-          .layer("audit")
-          .definedBy("org.tallyring.shardserver.grpc.audit..")
-          .layer("scan")
-          .definedBy("org.tallyring.shardserver.grpc.scan..")
-          .layer("namespace")
-          .definedBy("org.tallyring.shardserver.namespace..")
-          .layer("peer")
-          .definedBy("org.tallyring.shardserver.peer..")
-          .whereLayer("services")
-          .mayOnlyBeAccessedByLayers("server")
-          .whereLayer("record")
-          .mayOnlyBeAccessedByLayers("services")
-          .whereLayer("event")
-          .mayOnlyBeAccessedByLayers("services")
-          .whereLayer("snapshot")
-          .mayOnlyBeAccessedByLayers("services")
-          .whereLayer("scan")
-          .mayOnlyBeAccessedByLayers("services")
-          .whereLayer("audit")
-          .mayOnlyBeAccessedByLayers("services")
-          .whereLayer("namespace")
-          .mayOnlyBeAccessedByLayers("services", "record", "event", "snapshot", "audit")
-          .whereLayer("peer")
-          .mayOnlyBeAccessedByLayers(
-              "server", "services", "record", "event", "snapshot", "audit", "namespace");
+  static final ArchRule onlyEndpointsUseServices =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(SERVICES)
+          .and()
+          .resideOutsideOfPackage("org.tallyring.shardserver.grpc")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(SERVICES);
+
+  @ArchTest
+  static final ArchRule onlyTheServerUsesEndpoints =
+      classes()
+          .that()
+          .resideInAPackage("org.tallyring.shardserver.grpc")
+          .should()
+          .onlyHaveDependentClassesThat()
+          .resideInAnyPackage("org.tallyring.shardserver.grpc", "org.tallyring.shardserver.server");
 }

@@ -14,7 +14,7 @@ import org.tallyring.access.CallContext;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.RpcPermissions;
-import org.tallyring.aggregator.web.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestAuthorizer;
 
 /**
  * Passes the original caller of an admin call to the shard for its audit log. Otherwise the shard

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.tallyring.aggregator.web.http.Parameters;
+import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.namespace.NamespaceFields;

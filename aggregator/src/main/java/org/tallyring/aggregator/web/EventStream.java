@@ -16,6 +16,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.web.http.Json;
+import org.tallyring.aggregator.web.http.Reply;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.WatchEventsRequest;

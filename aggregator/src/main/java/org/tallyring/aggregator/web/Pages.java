@@ -9,7 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.tallyring.access.RequiredPermission;
-import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
+import org.tallyring.aggregator.web.http.Compression;
+import org.tallyring.aggregator.web.http.RestAuthorizer.ReadOnly;
 
 /**
  * Serves the web UI from the jar. Its content security policy forbids inline code and requests to

@@ -3,6 +3,9 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpData;
 import java.nio.charset.StandardCharsets;
+import org.tallyring.aggregator.web.http.Json;
+import org.tallyring.aggregator.web.http.Reply;
+import org.tallyring.aggregator.web.http.RestErrors;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.MetadataFields;
 

@@ -7,6 +7,8 @@ import com.google.common.base.Suppliers;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import java.util.function.Supplier;
+import org.tallyring.aggregator.web.http.Json;
+import org.tallyring.aggregator.web.http.Reply;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.plan.RequestChecks;

@@ -20,7 +20,15 @@ import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
-import org.tallyring.aggregator.web.RestAuthorizer.ReadOnly;
+import org.tallyring.aggregator.web.http.Compression;
+import org.tallyring.aggregator.web.http.DeniedRequests;
+import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestAuthorizer.ReadOnly;
+import org.tallyring.aggregator.web.http.RestErrors;
+import org.tallyring.aggregator.web.http.RestLimit;
+import org.tallyring.aggregator.web.http.StreamLifetime;
+import org.tallyring.aggregator.web.ingest.EventsResource;
 
 /** Registers the HTTP services other than gRPC. */
 public final class RestServices {

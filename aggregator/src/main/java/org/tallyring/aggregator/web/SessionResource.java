@@ -15,6 +15,11 @@ import java.util.List;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.aggregator.web.http.Json;
+import org.tallyring.aggregator.web.http.Parameters;
+import org.tallyring.aggregator.web.http.Permission;
+import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestAuthorizer;
 
 /** The routes for the web UI's browser session. */
 final class SessionResource {

@@ -1,4 +1,7 @@
-/** The REST API, the web UI, and the metrics and health endpoints. */
+/**
+ * The REST routes for queries and administration, the web UI, and the metrics and health endpoints.
+ * Start at {@link RestServices}.
+ */
 @NullMarked
 package org.tallyring.aggregator.web;
 

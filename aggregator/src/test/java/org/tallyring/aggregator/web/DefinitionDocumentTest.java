@@ -8,6 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.aggregator.web.http.Json;
+import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.MetricDefinition;
 

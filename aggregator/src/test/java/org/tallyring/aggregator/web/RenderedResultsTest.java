@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.RequestHeaders;
 import org.junit.jupiter.api.Test;
+import org.tallyring.aggregator.web.http.Reply;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;

@@ -25,10 +25,11 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.testkit.MainClasses;
 
 /** Checks that the server, the OpenAPI document and the manual have the same routes. */
-final class RoutesTest {
+public final class RoutesTest {
 
   /** Served by a library and not JSON, so it appears only in the manual. */
   private static final String METRICS = "GET /metrics";
@@ -91,7 +92,7 @@ final class RoutesTest {
     return routes;
   }
 
-  static Set<String> served() {
+  public static Set<String> served() {
     Set<String> routes = new TreeSet<>();
     new ClassFileImporter()
         .importUrls(MainClasses.in("aggregator.web")).stream()

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.tallyring.connection.HostPort;
-import org.tallyring.standalone.QuorumTls;
+import org.tallyring.node.zookeeper.QuorumTls;
 
 /**
  * The configuration of a node: that of its roles, with defaults derived from {@code node.*}.

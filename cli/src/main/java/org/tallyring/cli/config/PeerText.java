@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.standalone.ZooKeeperPeer;
+import org.tallyring.node.zookeeper.ZooKeeperPeer;
 
 /** Parses the members of a ZooKeeper ensemble, such as {@code 1@zk1:7190:7191}. */
 final class PeerText {

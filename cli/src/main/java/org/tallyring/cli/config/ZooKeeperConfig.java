@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.HostPort;
-import org.tallyring.standalone.QuorumTls;
-import org.tallyring.standalone.ZooKeeperPeer;
+import org.tallyring.node.zookeeper.QuorumTls;
+import org.tallyring.node.zookeeper.ZooKeeperPeer;
 
 /**
  * The configuration of a ZooKeeper server.

@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
+import org.tallyring.node.StandaloneCluster;
+import org.tallyring.node.zookeeper.QuorumTls;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
-import org.tallyring.standalone.QuorumTls;
-import org.tallyring.standalone.StandaloneCluster;
 
 /** Assigns the processes of a new cluster to its zones and hosts, round-robin. Does no I/O. */
 public final class ClusterLayout {

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
+import org.tallyring.node.StandaloneCluster;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
-import org.tallyring.standalone.StandaloneCluster;
 
 /**
  * Plans one node per host of a new cluster. The voters are the first nodes of each zone. Does no

@@ -11,13 +11,13 @@ import org.tallyring.connection.Login;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.node.demo.DemoShop;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.loop.LoggingScheduler;
-import org.tallyring.standalone.demo.DemoShop;
 
 /** Runs the demo shop in a cluster, and prints the top 10 of the hour every second. */
 final class Demo implements AutoCloseable {

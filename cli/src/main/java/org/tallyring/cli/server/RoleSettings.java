@@ -11,15 +11,15 @@ import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
 import org.tallyring.connection.HostPort;
-import org.tallyring.shardserver.coordination.CoordinationSettings;
+import org.tallyring.node.ShardSettings;
+import org.tallyring.node.zookeeper.ZooKeeperPort;
+import org.tallyring.node.zookeeper.ZooKeeperSettings;
+import org.tallyring.shardserver.coordination.curator.CoordinationSettings;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.shardserver.server.ShardServerSettings;
 import org.tallyring.shardserver.server.ShardServerSettings.NodeRoles;
-import org.tallyring.standalone.ShardSettings;
-import org.tallyring.standalone.ZooKeeperPort;
-import org.tallyring.standalone.ZooKeeperSettings;
 
 /** Converts the configuration of each role to the settings of its server. */
 final class RoleSettings {

@@ -28,19 +28,19 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
 import org.tallyring.connection.Login;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.node.DirectoryLock;
 import org.tallyring.node.Node;
+import org.tallyring.node.ProcessMetrics;
+import org.tallyring.node.ServerGroup;
+import org.tallyring.node.ShardSettings;
+import org.tallyring.node.StandaloneCluster;
+import org.tallyring.node.StandaloneSettings;
+import org.tallyring.node.zookeeper.QuorumTls;
+import org.tallyring.node.zookeeper.ZooKeeperPeer;
+import org.tallyring.node.zookeeper.ZooKeeperSettings;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings.NodeRoles;
-import org.tallyring.standalone.DirectoryLock;
-import org.tallyring.standalone.ProcessMetrics;
-import org.tallyring.standalone.QuorumTls;
-import org.tallyring.standalone.ServerGroup;
-import org.tallyring.standalone.ShardSettings;
-import org.tallyring.standalone.StandaloneCluster;
-import org.tallyring.standalone.StandaloneSettings;
-import org.tallyring.standalone.ZooKeeperPeer;
-import org.tallyring.standalone.ZooKeeperSettings;
 
 /** Runs servers in the foreground, and reports their start and their failures. */
 public final class ServerRoles implements Roles {

@@ -9,7 +9,7 @@ import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.config.OriginText;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
-import org.tallyring.standalone.StandaloneSettings;
+import org.tallyring.node.StandaloneSettings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -4,12 +4,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.StorageTls;
+import org.tallyring.node.zookeeper.ZooKeeperPort;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
-import org.tallyring.shardserver.coordination.ZooKeeperTls;
+import org.tallyring.shardserver.coordination.curator.ZooKeeperTls;
 import org.tallyring.shardserver.journal.transport.BookieTls;
 import org.tallyring.shardserver.loop.LoggingScheduler;
-import org.tallyring.standalone.ZooKeeperPort;
 
 /**
  * Enables TLS for ZooKeeper and BookKeeper. The settings are process-wide, and must be applied

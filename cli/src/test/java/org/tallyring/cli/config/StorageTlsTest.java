@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.standalone.QuorumTls;
+import org.tallyring.node.zookeeper.QuorumTls;
 
 /** Tests the TLS and login settings for ZooKeeper and bookies. */
 final class StorageTlsTest {

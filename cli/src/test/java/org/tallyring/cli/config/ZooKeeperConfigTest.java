@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.standalone.ZooKeeperPeer;
+import org.tallyring.node.zookeeper.ZooKeeperPeer;
 
 final class ZooKeeperConfigTest {
 

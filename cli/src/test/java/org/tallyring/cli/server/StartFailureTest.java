@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.standalone.DirectoryLock;
+import org.tallyring.node.DirectoryLock;
 
 final class StartFailureTest {
 

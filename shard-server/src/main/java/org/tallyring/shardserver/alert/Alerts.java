@@ -20,7 +20,7 @@ import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
-import org.tallyring.shardserver.ownership.EventSource;
+import org.tallyring.shardserver.ownership.term.EventSource;
 
 /**
  * Delivers the threshold events of this shard's ranges to their namespaces' webhooks. When a range

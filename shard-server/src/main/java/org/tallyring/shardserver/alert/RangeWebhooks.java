@@ -17,7 +17,7 @@ import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.event.AlertedNamespaces;
-import org.tallyring.shardserver.ownership.EventSource;
+import org.tallyring.shardserver.ownership.term.EventSource;
 
 /**
  * Manages the webhook dispatchers of one owned range and persists their progress. Confined to one

@@ -14,7 +14,7 @@ import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.event.NextAlert;
-import org.tallyring.shardserver.ownership.EventSource;
+import org.tallyring.shardserver.ownership.term.EventSource;
 
 /**
  * Delivers one range's events to one webhook in order: an event is sent once the previous one was

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.coordination.LinkFaults;
+import org.tallyring.shardserver.failure.LinkFaults;
 
 /**
  * Withholds ranges from a shard that has failed, until it has been sound for a period that grows

@@ -81,7 +81,7 @@ public record ClusterView(
         config, members, controller, read, ranges, namespaces, registered, maintenance);
   }
 
-  ClusterView withMaintenance(Maintenance read) {
+  public ClusterView withMaintenance(Maintenance read) {
     return new ClusterView(
         config, members, controller, assignment, ranges, namespaces, registered, read);
   }

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A process's connection to the coordination service. {@link CuratorCoordination} uses ZooKeeper;
+ * A process's connection to the coordination service. {@code CuratorCoordination} uses ZooKeeper;
  * tests have an in-memory implementation, and one contract suite covers both. Thread-safe.
  *
  * <p>Listeners run, and store futures complete, on a single coordination thread. Code on that

@@ -17,7 +17,7 @@ public final class CoordinationException extends RuntimeException {
   }
 
   /** Wraps an exception from a blocking call, restoring the interrupt flag if necessary. */
-  static CoordinationException of(String message, Exception cause) {
+  public static CoordinationException of(String message, Exception cause) {
     if (cause instanceof InterruptedException) {
       Thread.currentThread().interrupt();
     }

@@ -6,19 +6,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Calls listeners, so that an exception in one does not affect the others. */
-final class Listeners {
+public final class Listeners {
 
   private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
   private Listeners() {}
 
-  static <T> void call(List<Consumer<T>> listeners, T event) {
+  public static <T> void call(List<Consumer<T>> listeners, T event) {
     for (Consumer<T> listener : listeners) {
       call(listener, event);
     }
   }
 
-  static <T> void call(Consumer<T> listener, T event) {
+  public static <T> void call(Consumer<T> listener, T event) {
     try {
       listener.accept(event);
     } catch (RuntimeException | Error e) {

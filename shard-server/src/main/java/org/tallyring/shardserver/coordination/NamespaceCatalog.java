@@ -67,7 +67,7 @@ public final class NamespaceCatalog extends AbstractMap<String, NamespaceDefinit
   }
 
   /** Sets or, for null, removes a definition. {@code order} ranks it by creation. */
-  NamespaceCatalog with(String name, @Nullable NamespaceDefinition definition, long order) {
+  public NamespaceCatalog with(String name, @Nullable NamespaceDefinition definition, long order) {
     Partition old = partitions.get(partitionOf(name));
     Partition changed = new Partition(new HashMap<>(old.definitions), new HashMap<>(old.created));
     changed.definitions.compute(name, (key, before) -> definition);

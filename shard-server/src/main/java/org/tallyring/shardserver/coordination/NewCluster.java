@@ -9,26 +9,26 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.hash.KeyHash;
 
 /** The initial state of a cluster, shared by all coordination implementations. */
-final class NewCluster {
+public final class NewCluster {
 
   private static final String DEFAULT_METRIC = "clicks";
   private static final int SIGNING_KEY_BYTES = 32;
 
   private NewCluster() {}
 
-  static ClusterConfig configuration(int rangeCount) {
+  public static ClusterConfig configuration(int rangeCount) {
     return ClusterConfig.newBuilder().setRangeCount(rangeCount).setHashName(KeyHash.NAME).build();
   }
 
   /** Adds a random id, unless the configuration has one. */
-  static ClusterConfig withId(ClusterConfig config) {
+  public static ClusterConfig withId(ClusterConfig config) {
     return config.getId().isEmpty()
         ? config.toBuilder().setId("%016x".formatted(new SecureRandom().nextLong())).build()
         : config;
   }
 
   /** Rejects a cluster whose key hash differs from this process's. */
-  static void requireSameHash(String clusterName, ClusterConfig config) {
+  public static void requireSameHash(String clusterName, ClusterConfig config) {
     if (!config.getHashName().equals(KeyHash.NAME)) {
       throw new IllegalStateException(
           "hash of cluster "
@@ -42,7 +42,7 @@ final class NewCluster {
   }
 
   /** The namespace that every cluster starts with. */
-  static NamespaceDefinition defaultNamespace() {
+  public static NamespaceDefinition defaultNamespace() {
     return NamespaceDefinition.newBuilder()
         .setName(Namespaces.DEFAULT)
         .addMetrics(MetricDefinition.newBuilder().setName(DEFAULT_METRIC))
@@ -53,7 +53,7 @@ final class NewCluster {
   }
 
   /** A random key of the same length as an HMAC-SHA256 output. */
-  static ByteString signingKey() {
+  public static ByteString signingKey() {
     byte[] key = new byte[SIGNING_KEY_BYTES];
     new SecureRandom().nextBytes(key);
     return ByteString.copyFrom(key);

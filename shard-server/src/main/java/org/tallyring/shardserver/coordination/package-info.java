@@ -1,6 +1,6 @@
 /**
- * Membership, leader election and cluster metadata in ZooKeeper, with an in-memory implementation
- * for test clusters.
+ * Membership, leader election and cluster metadata, as interfaces and immutable views. Start at
+ * {@link Coordination}. The implementations are in {@code curator} and {@code inmemory}.
  */
 @NullMarked
 package org.tallyring.shardserver.coordination;

@@ -19,11 +19,14 @@ import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.grpc.record.BatchRouter;
-import org.tallyring.shardserver.grpc.record.RecordStreamHandler;
-import org.tallyring.shardserver.grpc.record.RowRecorder;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.read.CountsReader;
+import org.tallyring.shardserver.read.SeriesReader;
+import org.tallyring.shardserver.read.SourcePositionsReader;
+import org.tallyring.shardserver.write.BatchRouter;
+import org.tallyring.shardserver.write.RecordStreamHandler;
+import org.tallyring.shardserver.write.RowRecorder;
 
 /** CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {

@@ -18,7 +18,7 @@ import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.grpc.correction.Corrections;
+import org.tallyring.shardserver.correction.Corrections;
 import org.tallyring.shardserver.namespace.DefinitionEdits;
 import org.tallyring.shardserver.namespace.FullMetricSwaps;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
@@ -29,6 +29,7 @@ import org.tallyring.shardserver.namespace.WebhookEditor;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.read.MetricStatsReader;
 import org.tallyring.shardserver.rule.OpenIncidents;
 import org.tallyring.shardserver.rule.RuleMonitor;
 

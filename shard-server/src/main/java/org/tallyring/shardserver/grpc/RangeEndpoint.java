@@ -45,21 +45,24 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.grpc.correction.RangeCorrections;
-import org.tallyring.shardserver.grpc.event.EventFilter;
-import org.tallyring.shardserver.grpc.event.RangeEventFeed;
-import org.tallyring.shardserver.grpc.record.BatchRouter;
-import org.tallyring.shardserver.grpc.record.ForwardedBatches;
-import org.tallyring.shardserver.grpc.scan.RangeScans;
+import org.tallyring.shardserver.correction.RangeCorrections;
+import org.tallyring.shardserver.event.EventFilter;
+import org.tallyring.shardserver.event.RangeEventFeed;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.namespace.NamespaceUsageReader;
-import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.EventSource;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.HandOffCalls;
+import org.tallyring.shardserver.read.CountsReader;
+import org.tallyring.shardserver.read.RangeRankings;
+import org.tallyring.shardserver.read.SeriesReader;
 import org.tallyring.shardserver.rule.OpenIncidents;
 import org.tallyring.shardserver.rule.RuleMonitor;
 import org.tallyring.shardserver.snapshot.RangeSnapshots;
+import org.tallyring.shardserver.view.RangeScans;
+import org.tallyring.shardserver.write.BatchRouter;
+import org.tallyring.shardserver.write.ForwardedBatches;
 
 /** Serves RangeService: requests from aggregators and other shards for the local ranges. */
 final class RangeEndpoint extends RangeServiceImplBase {

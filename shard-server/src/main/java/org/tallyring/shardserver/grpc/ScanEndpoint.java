@@ -9,9 +9,9 @@ import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.view.RangeScans;
 
 /** ScanService: the queries of aggregators. */
 final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {

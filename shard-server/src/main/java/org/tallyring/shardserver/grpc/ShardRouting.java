@@ -8,13 +8,14 @@ import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.grpc.record.BatchRouter;
-import org.tallyring.shardserver.grpc.record.Forwarding;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.ShardContext;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.read.ShardFanOut;
+import org.tallyring.shardserver.write.BatchRouter;
+import org.tallyring.shardserver.write.Forwarding;
 
 /**
  * Connects a shard's services to the ranges: resolves namespaces and owners, and reaches a range on

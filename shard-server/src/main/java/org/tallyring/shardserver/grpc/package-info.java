@@ -1,7 +1,6 @@
 /**
- * Assembles the gRPC services of a shard and serves queries. Subpackages handle writes ({@code
- * record}), event streams ({@code event}), named snapshots ({@code snapshot}), journal audits
- * ({@code audit}), definitions ({@code namespace}) and calls to other shards ({@code peer}).
+ * The gRPC endpoints of a shard, and their assembly. An endpoint checks a request, and calls the
+ * package that does its work, such as {@code write}, {@code read}, {@code view} or {@code admin}.
  */
 @NullMarked
 package org.tallyring.shardserver.grpc;

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 
 /**
  * The heap budget for range state, shared by all shards of a process. Thread-safe.

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.NamespaceSize;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 

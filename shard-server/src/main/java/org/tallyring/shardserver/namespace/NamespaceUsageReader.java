@@ -20,8 +20,8 @@ import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 

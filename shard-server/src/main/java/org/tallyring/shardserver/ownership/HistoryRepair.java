@@ -18,11 +18,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.state.HistoryDiscards;
-import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.engine.apply.HistoryDiscards;
+import org.tallyring.shardserver.engine.apply.StoredPart;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 
 /**
  * Finds the damaged history of the ranges assigned to this shard, and discards it. Methods block,

@@ -5,6 +5,9 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 
 /**
  * Tracks released ranges until their journals are closed. Thread-safe without the lock of {@link

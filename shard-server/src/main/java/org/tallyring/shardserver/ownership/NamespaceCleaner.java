@@ -16,6 +16,7 @@ import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.NamespaceCatalog.Change;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.quota.Quotas;
 
 /**

@@ -14,6 +14,12 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.ownership.RangeReplay.ReplayException;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
+import org.tallyring.shardserver.ownership.term.AppliedJournal;
+import org.tallyring.shardserver.ownership.term.CapturedNamespace;
+import org.tallyring.shardserver.ownership.term.CapturedRange;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 
 /**
  * Verifies and inspects the journals of this shard's ranges while they serve. Verifies one range at
@@ -40,7 +46,7 @@ public final class RangeAudit {
    * @param executor applies entries and compares states; must not be a range's loop
    * @param scheduler runs retries
    */
-  RangeAudit(
+  public RangeAudit(
       RangeJournals journals,
       Executor executor,
       ScheduledExecutorService scheduler,

@@ -6,6 +6,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.ownership.term.RangeExecutors;
+import org.tallyring.shardserver.ownership.term.SnapshotThrottle;
 
 /**
  * The event loops of a shard. Each is the single writer of the ranges pinned to it.

@@ -17,6 +17,7 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.ownership.RangeVerification.Mismatch;
+import org.tallyring.shardserver.ownership.term.CapturedRange;
 
 /**
  * Replays a range's journal into a second engine, and compares it with each stored snapshot at its

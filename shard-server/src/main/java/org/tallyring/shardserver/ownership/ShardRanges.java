@@ -29,6 +29,14 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.term.ChangeNotifier;
+import org.tallyring.shardserver.ownership.term.HandOffRequests;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeQueries;
+import org.tallyring.shardserver.ownership.term.ShardContext;
+import org.tallyring.shardserver.ownership.term.WriteBudgets;
 import org.tallyring.shardserver.quota.Quotas;
 
 /**

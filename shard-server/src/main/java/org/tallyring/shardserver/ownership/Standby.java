@@ -15,6 +15,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.record.JournalLayout;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.topology.window.Elapsed;
 
 /**

@@ -34,11 +34,13 @@ import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.ShardContext;
 
 /**
  * Keeps warm standbys of the ranges that this shard would get if their owner failed. Thread-safe.
  *
- * <p>A {@link Standby} has a range in the state {@link RangeState#FOLLOWING} that tails the journal
+ * <p>A {@link Standby} has a range in the state {@code RangeState.FOLLOWING} that tails the journal
  * and has loaded its event id filters. So a takeover is that of a {@link HandOff} whose owner died,
  * and is equally safe however old the standby is.
  *

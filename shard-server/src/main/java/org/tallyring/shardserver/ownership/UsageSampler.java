@@ -8,6 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 
 /**
  * Periodically samples the usage of this shard's ranges, each on its own loop. Meters report the

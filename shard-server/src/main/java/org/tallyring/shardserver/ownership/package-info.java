@@ -1,12 +1,6 @@
 /**
- * The lifecycle of a range on a shard: recovery, admission of writes, queries, hand-off and
- * fencing. Start at {@link ShardRanges}, which keeps a handle for each range that the shard holds.
- *
- * <ul>
- *   <li>A {@link RangeHandle} accepts writes and queries from any thread.
- *   <li>The handle's {@link OwnershipTerm} opens the range, tracks its state and releases it.
- *   <li>The term's {@link ServingResources} hold the engine and the journal once the range is open.
- * </ul>
+ * Decides which ranges a shard holds: opens and releases them, hands them off, and keeps standbys.
+ * Start at {@link ShardRanges}. What happens within one range is in {@code term}.
  */
 @NullMarked
 package org.tallyring.shardserver.ownership;

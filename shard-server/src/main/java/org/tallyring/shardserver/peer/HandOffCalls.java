@@ -10,8 +10,8 @@ import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.HandOffRangeResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.ownership.HandOffRefusedException;
-import org.tallyring.shardserver.ownership.HandOffResult;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
 
 /** Implements the owner's side of the hand-off RPC and decodes its results for the caller. */
 public final class HandOffCalls {

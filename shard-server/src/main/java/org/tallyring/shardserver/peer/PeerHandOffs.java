@@ -7,8 +7,8 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterWatch;
-import org.tallyring.shardserver.ownership.HandOffRequests;
-import org.tallyring.shardserver.ownership.HandOffResult;
+import org.tallyring.shardserver.ownership.term.HandOffRequests;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
 
 /** Requests range hand-offs from other shards over gRPC. Thread-safe. */
 public final class PeerHandOffs implements HandOffRequests, AutoCloseable {

@@ -37,9 +37,9 @@ import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.engine.event.Downtime;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.loop.LoggingScheduler;
-import org.tallyring.shardserver.ownership.RangeHandle;
-import org.tallyring.shardserver.ownership.ShardContext;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.ShardContext;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 

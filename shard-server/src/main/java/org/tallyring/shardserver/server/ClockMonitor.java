@@ -14,7 +14,7 @@ import org.tallyring.shardserver.clock.RangeTime;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.engine.time.JournalTime;
-import org.tallyring.shardserver.ownership.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.status.Problem;
 
 /**

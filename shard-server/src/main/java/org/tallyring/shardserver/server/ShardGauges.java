@@ -16,7 +16,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.coordination.LinkFaults;
+import org.tallyring.shardserver.failure.LinkFaults;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.memory.StateMemory;

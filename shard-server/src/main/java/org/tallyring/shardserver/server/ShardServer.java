@@ -35,10 +35,10 @@ import org.tallyring.shardserver.grpc.ShardServices;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.ownership.EventSource;
-import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.UsageSampler;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
+import org.tallyring.shardserver.ownership.term.EventSource;
 import org.tallyring.shardserver.status.Problem;
 import org.tallyring.shardserver.status.StatusReports;
 

@@ -5,7 +5,7 @@ import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 
 /**
  * The settings of one shard.

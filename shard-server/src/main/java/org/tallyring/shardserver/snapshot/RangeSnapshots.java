@@ -26,9 +26,9 @@ import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotArchive;
-import org.tallyring.shardserver.ownership.CapturedNamespace;
-import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.CapturedNamespace;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.RangeOwners;
 
 /** Implements the range owner's part of creating and restoring named snapshots. */

@@ -7,7 +7,7 @@ import java.util.TreeSet;
 import org.tallyring.proto.internal.v1.LinkFault;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.StatusProblem;
-import org.tallyring.shardserver.coordination.LinkFaults;
+import org.tallyring.shardserver.failure.LinkFaults;
 
 /** Describes the shards that run, but cannot work with all others or keep failing. */
 final class LinkProblems {

@@ -20,7 +20,7 @@ import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.ownership.EventSource;
+import org.tallyring.shardserver.ownership.term.EventSource;
 
 /** An event source that emits threshold events on demand. */
 final class Crossings implements EventSource {

@@ -21,7 +21,7 @@ import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.DeliveryStore;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.ManualScheduler;
 

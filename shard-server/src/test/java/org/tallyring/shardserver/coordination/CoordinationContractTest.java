@@ -26,7 +26,7 @@ import org.tallyring.topology.hash.KeyHash;
  * The contract of every {@link Coordination} for membership, views, elections and cluster creation.
  * {@link StoreContractTest} covers the stores.
  */
-abstract class CoordinationContractTest extends CoordinationFixture {
+public abstract class CoordinationContractTest extends CoordinationFixture {
 
   @Test
   void membersAppearOnJoinAndDisappearOnClose() {
@@ -285,7 +285,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   /** Blocks the coordination thread, which a real listener must not do, until the result is run. */
-  Runnable stall(Coordination coordination) {
+  public Runnable stall(Coordination coordination) {
     CountDownLatch resumed = new CountDownLatch(1);
     coordination.watch().listen(view -> awaitUninterruptibly(resumed));
     return resumed::countDown;

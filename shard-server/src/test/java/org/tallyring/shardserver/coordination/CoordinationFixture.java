@@ -19,27 +19,27 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /** Base class for tests with several processes that share a coordination service. */
-abstract class CoordinationFixture {
+public abstract class CoordinationFixture {
 
-  static final int RANGES = 8;
+  public static final int RANGES = 8;
 
   private static final AtomicInteger CLUSTERS = new AtomicInteger();
 
   /** Each test gets its own cluster. */
-  final String cluster = "cluster-" + CLUSTERS.incrementAndGet();
+  public final String cluster = "cluster-" + CLUSTERS.incrementAndGet();
 
   private final List<Coordination> opened = new CopyOnWriteArrayList<>();
 
   /** Connects a process to the named cluster, creating the cluster if necessary. */
-  abstract Coordination connectTo(String clusterName, int rangeCount);
+  public abstract Coordination connectTo(String clusterName, int rangeCount);
 
   /** Creates a cluster with a custom configuration. */
-  abstract void create(String clusterName, ClusterConfig config) throws Exception;
+  public abstract void create(String clusterName, ClusterConfig config) throws Exception;
 
   /** Forcibly expires a process's session; the process reconnects automatically with a new one. */
-  abstract void endSession(Coordination coordination) throws Exception;
+  public abstract void endSession(Coordination coordination) throws Exception;
 
-  final Coordination connect() {
+  public final Coordination connect() {
     return connect(RANGES);
   }
 
@@ -54,7 +54,7 @@ abstract class CoordinationFixture {
     opened.forEach(Coordination::close);
   }
 
-  static Member member(String id, long incarnation) {
+  public static Member member(String id, long incarnation) {
     return Member.newBuilder()
         .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
         .setId(id)
@@ -64,11 +64,11 @@ abstract class CoordinationFixture {
         .build();
   }
 
-  static void until(Callable<Boolean> condition) {
+  public static void until(Callable<Boolean> condition) {
     Awaitility.await().pollInterval(Duration.ofMillis(5)).until(condition);
   }
 
-  static <T> T get(CompletableFuture<T> future) {
+  public static <T> T get(CompletableFuture<T> future) {
     try {
       return future.get(30, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
@@ -81,41 +81,41 @@ abstract class CoordinationFixture {
     }
   }
 
-  static Set<String> members(Coordination coordination) {
+  public static Set<String> members(Coordination coordination) {
     return coordination.watch().view().members().keySet();
   }
 
-  static List<ClusterView> viewsOf(Coordination coordination) {
+  public static List<ClusterView> viewsOf(Coordination coordination) {
     List<ClusterView> views = new CopyOnWriteArrayList<>();
     coordination.watch().listen(views::add);
     until(() -> !views.isEmpty());
     return views;
   }
 
-  static List<SessionState> statesOf(Coordination coordination) {
+  public static List<SessionState> statesOf(Coordination coordination) {
     List<SessionState> states = new CopyOnWriteArrayList<>();
     coordination.listenToSession(states::add);
     return states;
   }
 
   /** An election candidate that records its leadership notifications. */
-  static final class Candidate {
+  public static final class Candidate {
     final String id;
-    final Coordination coordination;
-    final List<Boolean> notifications = new CopyOnWriteArrayList<>();
+    public final Coordination coordination;
+    public final List<Boolean> notifications = new CopyOnWriteArrayList<>();
 
-    Candidate(String id, Coordination coordination) {
+    public Candidate(String id, Coordination coordination) {
       this.id = id;
       this.coordination = coordination;
       coordination.election().campaign(id, notifications::add);
     }
 
-    boolean leads() {
+    public boolean leads() {
       return !notifications.isEmpty() && notifications.get(notifications.size() - 1);
     }
   }
 
-  final Candidate candidate(String id) {
+  public final Candidate candidate(String id) {
     return new Candidate(id, connect());
   }
 

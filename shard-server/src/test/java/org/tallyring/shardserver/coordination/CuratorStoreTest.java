@@ -6,6 +6,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.shardserver.coordination.curator.CoordinationSettings;
+import org.tallyring.shardserver.coordination.curator.CuratorCoordination;
 import org.tallyring.testkit.Tier;
 
 /** Runs the store contract against a real ZooKeeper. */

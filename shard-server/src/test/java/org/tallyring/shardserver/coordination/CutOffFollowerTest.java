@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.coordination.curator.CoordinationSettings;
+import org.tallyring.shardserver.coordination.curator.CuratorCoordination;
 import org.tallyring.testkit.Tier;
 
 /**

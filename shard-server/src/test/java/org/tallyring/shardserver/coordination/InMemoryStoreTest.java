@@ -2,6 +2,7 @@ package org.tallyring.shardserver.coordination;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 
 /** Runs the store contract against the in-memory implementation. */
 final class InMemoryStoreTest extends StoreContractTest {

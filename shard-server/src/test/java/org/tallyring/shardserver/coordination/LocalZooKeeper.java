@@ -17,7 +17,7 @@ public final class LocalZooKeeper {
     return start(directory, TICK);
   }
 
-  static TestingServer start(Path directory, int tickMillis) throws Exception {
+  public static TestingServer start(Path directory, int tickMillis) throws Exception {
     InstanceSpec spec =
         new InstanceSpec(
             directory.resolve("zookeeper").toFile(),

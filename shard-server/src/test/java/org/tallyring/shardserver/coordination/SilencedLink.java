@@ -11,14 +11,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** A TCP proxy to a loopback port. Once cut, it silently drops all traffic in both directions. */
-final class SilencedLink implements AutoCloseable {
+public final class SilencedLink implements AutoCloseable {
 
   private final int target;
   private final ServerSocket listener;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private volatile boolean silent;
 
-  SilencedLink(int target) {
+  public SilencedLink(int target) {
     this.target = target;
     try {
       listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -28,16 +28,16 @@ final class SilencedLink implements AutoCloseable {
     start(this::accept);
   }
 
-  int port() {
+  public int port() {
     return listener.getLocalPort();
   }
 
-  void cut() {
+  public void cut() {
     silent = true;
   }
 
   /** Closes the existing connections, which have lost data, and forwards new ones again. */
-  void heal() {
+  public void heal() {
     silent = false;
     Set.copyOf(open).forEach(this::end);
   }

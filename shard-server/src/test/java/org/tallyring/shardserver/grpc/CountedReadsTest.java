@@ -29,7 +29,7 @@ import org.tallyring.proto.v1.ReadCountedRequest;
 import org.tallyring.proto.v1.ReadCountedResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.journal.record.JournalHolds;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.testkit.Seed;
 
 /** Tests that the journal says what counted, and is retained for archives. */

@@ -17,9 +17,9 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceImplBase;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
 import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
-import org.tallyring.shardserver.grpc.event.EngineEvents;
-import org.tallyring.shardserver.grpc.event.EventFilter;
-import org.tallyring.shardserver.grpc.event.RangeEventFeed;
+import org.tallyring.shardserver.event.EngineEvents;
+import org.tallyring.shardserver.event.EventFilter;
+import org.tallyring.shardserver.event.RangeEventFeed;
 import org.tallyring.shardserver.peer.ErrorInterceptor;
 
 /** An in-process shard that streams the events of its ranges. */

@@ -43,7 +43,7 @@ import org.tallyring.proto.v1.RecordSummary;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
 

@@ -22,9 +22,9 @@ import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RepairHistoryRequest;
-import org.tallyring.shardserver.ownership.RangeHandle;
-import org.tallyring.shardserver.ownership.RangeSettings;
-import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 
 /** RepairHistory for a range of the second shard, called through the first. */
 final class RepairHistoryTest {

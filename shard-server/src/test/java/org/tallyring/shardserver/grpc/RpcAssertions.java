@@ -9,12 +9,13 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /** Assertions for rejected calls. */
-final class RpcAssertions {
+public final class RpcAssertions {
 
   private RpcAssertions() {}
 
   /** Expects a call to fail with a status and a reason, and returns the failure. */
-  static Throwable assertRejected(Status.Code code, ErrorReason reason, ThrowingCallable call) {
+  public static Throwable assertRejected(
+      Status.Code code, ErrorReason reason, ThrowingCallable call) {
     Throwable failure = catchThrowable(call);
     expect(code, reason, failure);
     return failure;

@@ -44,11 +44,12 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
+import org.tallyring.shardserver.admin.RangeListing;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
-import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
 import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.environment.Environment;
@@ -57,14 +58,14 @@ import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.ownership.RangeHandle;
 import org.tallyring.shardserver.ownership.RangeLoops;
-import org.tallyring.shardserver.ownership.RangeSettings;
-import org.tallyring.shardserver.ownership.RangeState;
-import org.tallyring.shardserver.ownership.ReadLeases;
-import org.tallyring.shardserver.ownership.ShardContext;
-import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.intake.ReadLeases;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
+import org.tallyring.shardserver.ownership.term.ShardContext;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.PeerHandOffs;
 import org.tallyring.shardserver.status.StatusReports;
@@ -79,10 +80,10 @@ import org.tallyring.topology.range.RangeTable;
  * Two in-process shards with all services, in-memory journals and a clock that starts at {@link
  * #NOW}. Of four ranges, the first shard serves 0 and 1, the second serves 2, and 3 has no owner.
  */
-final class ShardCluster {
+public final class ShardCluster {
 
-  static final String FIRST = "shard-1";
-  static final String SECOND = "shard-2";
+  public static final String FIRST = "shard-1";
+  public static final String SECOND = "shard-2";
   static final int UNOWNED = 3;
 
   /** 2024-02-29T12:30:00Z. */
@@ -94,7 +95,7 @@ final class ShardCluster {
    * Its revision is no newer than that of a range without definitions, so only batches are
    * journaled.
    */
-  static final NamespaceDefinition DEFAULT =
+  public static final NamespaceDefinition DEFAULT =
       NamespaceDefinition.newBuilder()
           .setName("default")
           .setUid(1)
@@ -102,12 +103,12 @@ final class ShardCluster {
           .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
           .build();
 
-  final InMemoryCluster coordination = new InMemoryCluster();
+  public final InMemoryCluster coordination = new InMemoryCluster();
   private final Map<String, InMemoryCoordination> connections = new LinkedHashMap<>();
   private final Map<String, Member> members = new LinkedHashMap<>();
   private final String[] owners = {"", "", "", ""};
   private @Nullable InMemoryCoordination candidate;
-  final InMemoryJournals journals;
+  public final InMemoryJournals journals;
   final InMemoryArchive archive = new InMemoryArchive();
   private final InProcessGrpc grpc;
   private final RangeSettings settings;
@@ -123,12 +124,12 @@ final class ShardCluster {
   volatile Optional<DiskShortage> disks = Optional.empty();
 
   /** The shards whose controllers received a rebalance request, with "dry" for a dry run. */
-  final List<String> rebalanced = new CopyOnWriteArrayList<>();
+  public final List<String> rebalanced = new CopyOnWriteArrayList<>();
 
   /** The methods that were called with a deadline. */
   final List<String> withDeadline = new CopyOnWriteArrayList<>();
 
-  ShardCluster(InProcessGrpc grpc) {
+  public ShardCluster(InProcessGrpc grpc) {
     this(grpc, RangeSettings.DEFAULT);
   }
 
@@ -136,7 +137,7 @@ final class ShardCluster {
     this(grpc, settings, 1);
   }
 
-  ShardCluster(InProcessGrpc grpc, RangeSettings settings, int loopsPerShard) {
+  public ShardCluster(InProcessGrpc grpc, RangeSettings settings, int loopsPerShard) {
     this.loopsPerShard = loopsPerShard;
     this.grpc = grpc;
     this.settings = settings;
@@ -151,7 +152,7 @@ final class ShardCluster {
   }
 
   /** Advances the shards' clocks. */
-  void pass(Duration time) {
+  public void pass(Duration time) {
     nowMillis += time.toMillis();
   }
 
@@ -265,12 +266,12 @@ final class ShardCluster {
    * A shard's coordination connection. Its view changes only on {@link #tell}, so tests can keep it
    * stale.
    */
-  InMemoryCoordination connection(String id) {
+  public InMemoryCoordination connection(String id) {
     return of(connections, id);
   }
 
   /** Publishes the current state to the views of both shards. */
-  void tell() {
+  public void tell() {
     for (InMemoryCoordination connection : connections.values()) {
       connection.releaseViews();
       connection.holdViews();
@@ -285,7 +286,7 @@ final class ShardCluster {
   }
 
   /** Elects another controller and publishes the change. */
-  void elect(String id) {
+  public void elect(String id) {
     if (candidate != null) {
       candidate.close();
     }
@@ -295,7 +296,7 @@ final class ShardCluster {
   }
 
   /** Assigns a range to a shard, waits until it is served, and publishes the change. */
-  void assign(int rangeId, String owner) {
+  public void assign(int rangeId, String owner) {
     reassign(rangeId, owner);
     ShardRanges held = of(ranges, owner);
     await()
@@ -324,7 +325,7 @@ final class ShardCluster {
   }
 
   /** Delays a shard's scheduled tasks until the latch is released. */
-  CountDownLatch holdTimers(String id) {
+  public CountDownLatch holdTimers(String id) {
     CountDownLatch held = new CountDownLatch(1);
     of(schedulers, id).execute(() -> Uninterruptibles.awaitUninterruptibly(held));
     return held;
@@ -338,7 +339,7 @@ final class ShardCluster {
   }
 
   /** Makes a shard unreachable while it remains a member. */
-  void unplug(String id) {
+  public void unplug(String id) {
     join(of(members, id).toBuilder().setAddress("nowhere").build());
     tell();
   }
@@ -370,7 +371,7 @@ final class ShardCluster {
     services.values().forEach(each -> each.setColocated(List.copyOf(services.values())));
   }
 
-  CompletableFuture<CollectTopKResponse> collectTopK(String id, CollectTopKRequest request) {
+  public CompletableFuture<CollectTopKResponse> collectTopK(String id, CollectTopKRequest request) {
     return Objects.requireNonNull(
             services(id).directMethods().find(RangeServiceGrpc.getCollectTopKMethod()))
         .start(request, Deadline.after(1, TimeUnit.MINUTES), () -> false);
@@ -380,7 +381,7 @@ final class ShardCluster {
     return of(services, id);
   }
 
-  RangeHandle range(String id, int rangeId) {
+  public RangeHandle range(String id, int rangeId) {
     return of(ranges, id).find(rangeId).orElseThrow();
   }
 
@@ -392,12 +393,12 @@ final class ShardCluster {
     return Objects.requireNonNull(shards.get(id), id);
   }
 
-  Channel channel(String id) {
+  public Channel channel(String id) {
     return grpc.channel(address(id));
   }
 
   /** Returns the n-th key of a namespace that hashes to a range. */
-  static ByteString key(String namespace, int rangeId, int n) {
+  public static ByteString key(String namespace, int rangeId, int n) {
     KeyHash hash = new KeyHash(namespace);
     int found = -1;
     for (int i = 0; ; i++) {
@@ -408,7 +409,7 @@ final class ShardCluster {
     }
   }
 
-  static ByteString key(int rangeId) {
+  public static ByteString key(int rangeId) {
     return key("default", rangeId, 0);
   }
 

@@ -31,7 +31,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.testkit.Waits;
 
 final class TopologyTest {

@@ -16,6 +16,9 @@ import org.tallyring.shardserver.clock.RangeTime;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 

@@ -9,7 +9,7 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
 /** Journals that never open. */
-final class ClosedJournals implements RangeJournals {
+public final class ClosedJournals implements RangeJournals {
 
   @Override
   public CompletableFuture<RangeJournal> open(

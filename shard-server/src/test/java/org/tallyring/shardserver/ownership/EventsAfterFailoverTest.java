@@ -25,11 +25,13 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.admission.Submission;
-import org.tallyring.shardserver.coordination.InMemoryRangeStore;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
 
 /** Tests a watcher that resumes on the next owner after the previous one is fenced. */
 final class EventsAfterFailoverTest {

@@ -5,6 +5,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.shardserver.ownership.term.HandOffRequests;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
 import org.tallyring.testkit.Waits;
 
 /** Queues hand-off requests for a test to complete. Thread-safe. */

@@ -11,6 +11,9 @@ import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 
 /** A rejected retry, and the delayed first attempt that arrives after the stock was replenished. */
 final class FinalRejectionsTest {

@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
-import static org.tallyring.shardserver.ownership.RangeHarness.UID;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.RANGE;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.UID;
 
 import io.grpc.Status.Code;
 import java.util.Collections;
@@ -13,6 +13,8 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.disk.SnapshotRoom;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
 
 /** A range on bookies with 400 MiB, and so a reserve of 100 MiB. */
 final class FullDisksTest {

@@ -1,12 +1,16 @@
 package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
-import static org.tallyring.shardserver.ownership.RangeHarness.batch;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.RANGE;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.batch;
 
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
 import org.tallyring.testkit.ManualScheduler;
 
 /** Tests the hand-off of a range between two shards. */

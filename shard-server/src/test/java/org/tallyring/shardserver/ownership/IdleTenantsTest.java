@@ -10,6 +10,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
 
 /** Counts a range's accesses to namespaces, which must not depend on the number of idle ones. */
 final class IdleTenantsTest {

@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.ownership.RangeHarness.NAMESPACE;
-import static org.tallyring.shardserver.ownership.RangeHarness.batch;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.NAMESPACE;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.batch;
 
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
@@ -13,6 +13,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
 
 /** Tests admission under namespace limits. */
 final class LimitedIntakeTest {

@@ -16,23 +16,23 @@ import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
 /** A list-backed journal that acknowledges immediately unless it is paused. */
-final class ListJournal implements RangeJournal {
+public final class ListJournal implements RangeJournal {
 
-  final List<JournalEntry> entries = new ArrayList<>();
+  public final List<JournalEntry> entries = new ArrayList<>();
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
   private boolean holding;
 
-  void hold() {
+  public void hold() {
     holding = true;
   }
 
   /** Acknowledges the last append before the others. */
-  void releaseLast() {
+  public void releaseLast() {
     held.removeLast().run();
   }
 
   /** Acknowledges all pending appends, and later ones immediately. */
-  void release() {
+  public void release() {
     holding = false;
     while (!held.isEmpty()) {
       held.remove().run();

@@ -21,6 +21,9 @@ import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.memory.StateReservation;
+import org.tallyring.shardserver.ownership.intake.RangeIntake;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 

@@ -2,10 +2,10 @@ package org.tallyring.shardserver.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.tallyring.shardserver.ownership.RangeHarness.NOON;
-import static org.tallyring.shardserver.ownership.RangeHarness.RANGE;
-import static org.tallyring.shardserver.ownership.RangeHarness.UID;
-import static org.tallyring.shardserver.ownership.RangeHarness.batch;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.NOON;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.RANGE;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.UID;
+import static org.tallyring.shardserver.ownership.term.RangeHarness.batch;
 
 import java.util.Objects;
 import java.util.Optional;
@@ -23,6 +23,10 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.ownership.term.AppliedJournal;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeHarness;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.testkit.ManualScheduler;
 
 /** Tests the verification of ranges against a replay of their journals. */

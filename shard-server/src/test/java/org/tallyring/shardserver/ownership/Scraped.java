@@ -4,14 +4,15 @@ import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSna
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
 
 /** Reads the per-namespace series of a shard. */
-final class Scraped {
+public final class Scraped {
 
   private Scraped() {}
 
   /** The values of a family, named with dots, whose labels include the given names and values. */
-  static List<Double> values(ShardMeters meters, String name, String... labels) {
+  public static List<Double> values(ShardMeters meters, String name, String... labels) {
     return meters.metrics().collect().stream()
         .filter(family -> family.getMetadata().getName().equals(name.replace('.', '_')))
         .flatMap(family -> family.getDataPoints().stream())

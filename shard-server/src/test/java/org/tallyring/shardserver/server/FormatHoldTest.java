@@ -13,7 +13,7 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.FormatSwitch;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.history.StorageFormat;
 
 final class FormatHoldTest {

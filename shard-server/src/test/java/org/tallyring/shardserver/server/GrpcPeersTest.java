@@ -11,11 +11,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
-import org.tallyring.shardserver.coordination.InMemoryCoordination;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
+import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 
 /** Runs the contract over gRPC. */
 final class GrpcPeersTest extends PeersContractTest {

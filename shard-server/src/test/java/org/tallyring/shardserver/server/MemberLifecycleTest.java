@@ -8,9 +8,9 @@ import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.Drain;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
-import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
 import org.tallyring.topology.assignment.MemberState;
 
 /** Tests the state that a shard publishes as the cluster changes. */

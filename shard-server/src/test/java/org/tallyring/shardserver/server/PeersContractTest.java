@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.RangeStatus;
+import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.ownership.HandOffRefusedException;
 
 /** The contract of {@link Peers}, against the only shard of a cluster with two ranges. */

@@ -15,7 +15,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.memory.HeapMonitor;
 import org.tallyring.shardserver.memory.StateMemory;
 

@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 

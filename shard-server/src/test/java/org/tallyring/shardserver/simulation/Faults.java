@@ -9,7 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.tallyring.shardserver.coordination.InjectedFault;
+import org.tallyring.shardserver.coordination.inmemory.InjectedFault;
 
 /** Injects random faults, which overlap. Each ends automatically. */
 final class Faults {

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.coordination.LinkFaults;
-import org.tallyring.shardserver.ownership.RangeState;
+import org.tallyring.shardserver.failure.LinkFaults;
+import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 

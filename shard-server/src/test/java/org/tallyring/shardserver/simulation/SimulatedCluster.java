@@ -16,11 +16,11 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.shardserver.server.ShardServerSettings;
 
 /** Shards in three zones, an aggregator, ZooKeeper and the bookies, with the default timeouts. */

@@ -23,13 +23,13 @@ import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Election;
-import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.Membership;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.coordination.SnapshotStore;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
 
 /**
  * A process's connection to a {@link SimulatedZooKeeper}. Requests, responses and views cross the

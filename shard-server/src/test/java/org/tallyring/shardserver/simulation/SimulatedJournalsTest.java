@@ -2,7 +2,7 @@ package org.tallyring.shardserver.simulation;
 
 import java.util.function.Function;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.shardserver.coordination.InMemoryRangeStore;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.SnapshotArchive;

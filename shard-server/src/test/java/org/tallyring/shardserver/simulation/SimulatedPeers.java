@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.RangeStatus;
-import org.tallyring.shardserver.ownership.HandOffRequests;
-import org.tallyring.shardserver.ownership.HandOffResult;
-import org.tallyring.shardserver.server.Peers;
+import org.tallyring.shardserver.failure.Peers;
+import org.tallyring.shardserver.ownership.term.HandOffRequests;
+import org.tallyring.shardserver.ownership.term.HandOffResult;
 import org.tallyring.shardserver.server.Shard;
 
 /** A process's calls to shards. */

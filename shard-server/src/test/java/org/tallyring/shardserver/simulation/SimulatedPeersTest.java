@@ -5,7 +5,7 @@ import static java.time.Duration.ofSeconds;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.shardserver.server.Peers;
+import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.server.PeersContractTest;
 import org.tallyring.testkit.Seed;
 

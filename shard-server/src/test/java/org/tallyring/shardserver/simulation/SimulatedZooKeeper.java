@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
-import org.tallyring.shardserver.coordination.InMemoryCoordination;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
 
 /** Serves an {@link InMemoryCluster} over the simulated network, and expires silent sessions. */
 final class SimulatedZooKeeper {

@@ -5,7 +5,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 

@@ -23,18 +23,18 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.aggregator.server.AggregatorServices;
+import org.tallyring.node.ProcessMetrics;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
-import org.tallyring.standalone.ProcessMetrics;
 
 /**
  * A real shard and aggregator on in-memory coordination and journals. ZooKeeper and a bookie would

@@ -7,8 +7,8 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.history.Blob;
 
 /**

@@ -2,14 +2,14 @@ package org.tallyring.shardserver.engine;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
-import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
 
 /** Takes snapshots of a range's applied state. Confined to the range's writer. */
 public final class EngineSnapshots {

@@ -5,8 +5,8 @@ import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.NextAlert;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
-import org.tallyring.shardserver.engine.state.RangeNamespaces;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
+import org.tallyring.shardserver.engine.range.RangeNamespaces;
 
 /**
  * Adds the scale of their metric and the UTC offset to events that have amounts, when they are

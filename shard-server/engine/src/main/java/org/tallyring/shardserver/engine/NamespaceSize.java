@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 
 /**
  * The heap that a namespace is charged for in one range.

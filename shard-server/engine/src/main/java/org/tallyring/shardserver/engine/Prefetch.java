@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.apply.KeyRemoval;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.engine.counts.BucketPages;
+import org.tallyring.shardserver.engine.bucket.BucketPages;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
-import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
-import org.tallyring.shardserver.engine.state.KeyRemoval;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.Blob;
 

@@ -8,11 +8,15 @@
  * <ol>
  *   <li>{@code snapshot} serializes state, {@code query} ranks it, and {@code dryrun} predicts the
  *       effect of a batch.
- *   <li>{@code state} holds namespaces, metrics, labels and threshold rules.
- *   <li>{@code strategy} defines how a metric counts.
- *   <li>{@code counts} holds buckets, and {@code event} the event log.
+ *   <li>{@code apply} applies batches and deletions.
+ *   <li>{@code range} holds the namespaces, and {@code state} the metrics and threshold rules of
+ *       one.
+ *   <li>{@code strategy} defines how a metric counts, and {@code label} numbers its label values.
+ *   <li>{@code bucket} indexes the buckets of a metric, and {@code counts} stores one bucket.
+ *   <li>{@code heap} selects the top keys, and {@code event} holds the event log.
  *   <li>{@code batch} decodes and validates batches.
- *   <li>{@code layer}, {@code key} and {@code deduplication} are self-contained data structures.
+ *   <li>{@code slot}, {@code layer}, {@code key}, {@code time} and {@code deduplication} are
+ *       self-contained data structures.
  * </ol>
  */
 @NullMarked

@@ -38,7 +38,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.query.scan.RangeScan;
 import org.tallyring.shardserver.engine.Rows.Row;
 import org.tallyring.shardserver.engine.Scans.Breakdown;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.history.HistoryException;

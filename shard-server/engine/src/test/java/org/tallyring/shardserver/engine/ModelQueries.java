@@ -27,7 +27,7 @@ import org.tallyring.shardserver.engine.Scans.View;
 import org.tallyring.shardserver.engine.Scans.Where;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;

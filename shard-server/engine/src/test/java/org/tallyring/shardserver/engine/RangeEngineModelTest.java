@@ -10,7 +10,7 @@ import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;

@@ -19,7 +19,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SegmentHeader;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.topology.window.Interval;

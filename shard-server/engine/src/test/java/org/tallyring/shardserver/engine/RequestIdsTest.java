@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
-import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 

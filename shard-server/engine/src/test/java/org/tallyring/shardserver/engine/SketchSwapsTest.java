@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.WhenFull;
-import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;

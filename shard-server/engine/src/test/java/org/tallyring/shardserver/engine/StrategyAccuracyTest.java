@@ -34,7 +34,7 @@ import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.testkit.Tier;

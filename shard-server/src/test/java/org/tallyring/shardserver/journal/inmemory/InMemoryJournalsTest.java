@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
-import org.tallyring.shardserver.coordination.InMemoryRangeStore;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.RangeRecord;
-import org.tallyring.shardserver.coordination.InMemoryRangeStore;
-import org.tallyring.shardserver.coordination.InjectedFault;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
+import org.tallyring.shardserver.coordination.inmemory.InjectedFault;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 

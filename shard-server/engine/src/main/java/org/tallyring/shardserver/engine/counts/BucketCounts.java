@@ -10,12 +10,16 @@ import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.slot.CountQuality;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
+import org.tallyring.shardserver.engine.slot.TotalCount;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -64,7 +68,7 @@ public final class BucketCounts {
   }
 
   /** Exclusive. */
-  long endMillis() {
+  public long endMillis() {
     return interval.endMillis();
   }
 
@@ -167,7 +171,7 @@ public final class BucketCounts {
   }
 
   /** The heap that {@link #freeze} would move into a layer. */
-  long freezableBytes(History owner) {
+  public long freezableBytes(History owner) {
     if (summary == null) {
       return exact.freezableBytes();
     }
@@ -175,7 +179,7 @@ public final class BucketCounts {
   }
 
   /** See {@link ExactStore#freeze}. */
-  void freeze(History owner, @Nullable LabelSetStore sets) {
+  public void freeze(History owner, @Nullable LabelSetStore sets) {
     if (summary == null) {
       exact.freeze(owner, sets);
     } else if (freezableBytes(owner) > 0) {
@@ -193,7 +197,7 @@ public final class BucketCounts {
   }
 
   /** Frees the heap of a bucket that its metric no longer holds. */
-  void release() {
+  public void release() {
     exact.clear();
     summary = null;
   }
@@ -222,7 +226,7 @@ public final class BucketCounts {
   }
 
   /** Adds another bucket's counts, which must be additive per slot, to this one's exact counts. */
-  void fold(BucketCounts other) {
+  public void fold(BucketCounts other) {
     inherited = inherited.plus(other.quality());
     revision += other.revision;
     lastBatch = Math.max(lastBatch, other.lastBatch);
@@ -253,7 +257,7 @@ public final class BucketCounts {
    *
    * @param listed the same slots
    */
-  void remove(BitSet slots, int[] listed, Deletions deletions) {
+  public void remove(BitSet slots, int[] listed, Deletions deletions) {
     exact.remove(slots, listed, deletions);
     if (summary != null) {
       summary.remove(slots, listed);
@@ -309,11 +313,11 @@ public final class BucketCounts {
   }
 
   /** Whether the next addition must decompress the counts. */
-  boolean isCompressed() {
+  public boolean isCompressed() {
     return summary == null && exact.isCompressed();
   }
 
-  /** Whether the bucket belongs into {@link BucketPages} once it is closed. */
+  /** Whether the bucket belongs into {@code BucketPages} once it is closed. */
   public boolean isSmall() {
     return exact.layers().isEmpty()
         && (summary == null ? exact.freezableBytes() : summary.bytes()) <= MAX_SMALL_BYTES
@@ -348,7 +352,7 @@ public final class BucketCounts {
    *     pages would make the writer copy each page that it adds to.
    * @param reader the copy's access to history files
    */
-  BucketCounts frozen(int @Nullable [] only, History reader) {
+  public BucketCounts frozen(int @Nullable [] only, History reader) {
     BucketCounts copy = new BucketCounts(interval, exact.frozen(only, reader));
     copy.summary = summary == null ? null : summary.frozen();
     copy.inherited = inherited;

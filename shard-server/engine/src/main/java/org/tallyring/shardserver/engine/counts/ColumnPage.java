@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.counts;
 
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
+
 /** One bucket's column of an {@link OpenPage}. */
 final class ColumnPage implements CountPage {
 

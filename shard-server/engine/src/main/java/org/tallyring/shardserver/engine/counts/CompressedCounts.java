@@ -3,6 +3,8 @@ package org.tallyring.shardserver.engine.counts;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import java.util.Arrays;
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /**
  * Immutable, compressed counts of a closed bucket. One array holds the slots in ascending order as

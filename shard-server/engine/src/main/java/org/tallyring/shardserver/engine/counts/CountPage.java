@@ -2,6 +2,8 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.util.BitSet;
 import java.util.function.IntConsumer;
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /**
  * The counts of {@value #SLOTS} consecutive slots, addressed by offset in the page.

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
+import org.tallyring.shardserver.engine.slot.SlotCounts;
+
 /** The head of an {@link ExactStore}: exact sums of deltas by slot, or values. */
 sealed interface ExactCounts extends SlotCounts
     permits SparseCounts, PagedCounts, CompressedCounts, ValueCells {

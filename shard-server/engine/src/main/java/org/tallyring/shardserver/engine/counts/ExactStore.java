@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.query.scan.ValueChoice;
+import org.tallyring.shardserver.engine.heap.Ranking;
+import org.tallyring.shardserver.engine.heap.RankingHeap;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
@@ -20,6 +22,9 @@ import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.engine.layer.LayerSum;
 import org.tallyring.shardserver.engine.layer.PrunedLayer;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
+import org.tallyring.shardserver.engine.slot.LayeredCounts;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
+import org.tallyring.shardserver.engine.slot.TotalCount;
 
 /**
  * The exact counts or values of one bucket: a mutable head, plus immutable layers.
@@ -249,7 +254,7 @@ public final class ExactStore {
   }
 
   /** The heap that {@link #freeze} would move into a layer. */
-  long freezableBytes() {
+  public long freezableBytes() {
     return head == CompressedCounts.EMPTY ? 0 : head.bytes();
   }
 
@@ -285,7 +290,7 @@ public final class ExactStore {
   }
 
   /** Replaces layers with the result of a flush. */
-  void install(LayerFlush flush) {
+  public void install(LayerFlush flush) {
     layers = flush.apply(layers);
   }
 

@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.counts;
 
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
+
 /** A dense page whose counts all fit in 32 bits. */
 final class IntPage implements CountPage {
 

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.state.LabelSets;
+import org.tallyring.shardserver.engine.label.LabelSets;
 
 /**
  * Append-only storage of the key slot and combination of each {@linkplain LabelSets label set}.

@@ -5,6 +5,8 @@ import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.HistoryReads;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /** The estimates of a bucket that has a summary and layers, by key slot, for one query. */
 public record LayeredSummary(Summary head, List<Layer> layers, HistoryReads reads)

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine.counts;
 
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /** A dense page in which some count needs more than 32 bits. */
 final class LongPage implements CountPage {

@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.heap.TopKCandidates;
 
 /*
  * Nearly every increment adds to the current minute, hour, day and month and to the all-time

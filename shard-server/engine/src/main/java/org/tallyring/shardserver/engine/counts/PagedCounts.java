@@ -3,7 +3,11 @@ package org.tallyring.shardserver.engine.counts;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.heap.Ranking;
+import org.tallyring.shardserver.engine.heap.RankingHeap;
+import org.tallyring.shardserver.engine.heap.TopKCandidates;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.CountSum;
 
 /*
  * An increment adds to five buckets. With more keys than the CPU caches hold, nearly every addition

@@ -89,7 +89,7 @@ public final class RetentionCutoffs {
     cutoffs[level.ordinal()] = cutoff;
   }
 
-  RetentionCutoffs copy() {
+  public RetentionCutoffs copy() {
     RetentionCutoffs copy = new RetentionCutoffs();
     System.arraycopy(cutoffs, 0, copy.cutoffs, 0, cutoffs.length);
     return copy;

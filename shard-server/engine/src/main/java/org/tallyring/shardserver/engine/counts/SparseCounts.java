@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.counts;
 import com.google.common.primitives.Ints;
 import java.util.Arrays;
 import java.util.BitSet;
+import org.tallyring.shardserver.engine.slot.CountSum;
 
 /**
  * Sparse counts in a fixed-capacity, open-addressing hash table with 12 bytes per entry. It keeps

@@ -6,9 +6,13 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
+import org.tallyring.shardserver.engine.heap.Ranking;
+import org.tallyring.shardserver.engine.heap.RankingHeap;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.slot.CountQuality;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /**
  * The head of a bucket whose strategy does not keep exact sums. A flush moves its {@link

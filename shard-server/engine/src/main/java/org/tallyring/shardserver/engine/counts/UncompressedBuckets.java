@@ -41,7 +41,7 @@ public final class UncompressedBuckets {
     return enough;
   }
 
-  void addNew(BucketCounts bucket) {
+  public void addNew(BucketCounts bucket) {
     added++;
     // The all-time bucket never becomes idle.
     if (bucket.level() != WindowLevel.ALL) {
@@ -50,7 +50,7 @@ public final class UncompressedBuckets {
   }
 
   /** Queues a bucket that is about to be decompressed. */
-  void requeue(BucketCounts bucket) {
+  public void requeue(BucketCounts bucket) {
     // A flush also leaves open buckets compressed. Like new ones, they are idle only after their
     // end.
     if (bucket.level() != WindowLevel.ALL) {
@@ -98,7 +98,7 @@ public final class UncompressedBuckets {
     buckets.removeIf(queued -> queued.bucket.isCompressed());
   }
 
-  void remove(Set<BucketCounts> discarded) {
+  public void remove(Set<BucketCounts> discarded) {
     buckets.removeIf(queued -> discarded.contains(queued.bucket));
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Time buckets and the counts in them, by key slot. From the outside in: {@link MetricBuckets},
- * {@link BucketCounts}, and its {@link ExactStore} or a strategy's {@link Summary}. {@link
- * SlotCounts} has one implementation per storage layout.
+ * The counts of one time bucket, by key slot. A {@link BucketCounts} has an {@link ExactStore} or a
+ * strategy's {@link Summary}, with one class per storage layout.
  */
 @NullMarked
 package org.tallyring.shardserver.engine.counts;

@@ -21,7 +21,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 

@@ -23,7 +23,7 @@ import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.Interval;

@@ -16,7 +16,7 @@ import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;

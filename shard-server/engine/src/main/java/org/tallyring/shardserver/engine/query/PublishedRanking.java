@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.engine.query;
 
 import java.util.OptionalLong;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.topology.window.WindowKey;
 
 /**

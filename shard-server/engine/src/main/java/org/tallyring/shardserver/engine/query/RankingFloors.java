@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.counts.RankingHeap;
+import org.tallyring.shardserver.engine.heap.RankingHeap;
 import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 

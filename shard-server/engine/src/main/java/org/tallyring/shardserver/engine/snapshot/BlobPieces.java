@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotBlob;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.label.SnapshotChecks;
 import org.tallyring.shardserver.engine.layer.History;
-import org.tallyring.shardserver.engine.state.SnapshotChecks;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.Feature;
 

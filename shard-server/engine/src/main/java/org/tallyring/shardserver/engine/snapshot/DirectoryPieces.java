@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.tallyring.proto.internal.v1.SnapshotDirectoryEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
-import org.tallyring.shardserver.engine.state.DirectoryEntry;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
+import org.tallyring.shardserver.engine.label.SnapshotChecks;
+import org.tallyring.shardserver.engine.range.DirectoryEntry;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
+import org.tallyring.shardserver.engine.range.NamespaceReport;
 import org.tallyring.shardserver.engine.state.MetricCounters;
 import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.shardserver.engine.state.MetricSummary;
-import org.tallyring.shardserver.engine.state.NamespaceReport;
-import org.tallyring.shardserver.engine.state.SnapshotChecks;
 import org.tallyring.shardserver.history.Blob;
 
 /** Converts between a {@link DirectoryEntry} and its snapshot piece. */

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -13,8 +13,8 @@ import org.tallyring.proto.internal.v1.SnapshotSealing;
 import org.tallyring.proto.internal.v1.SnapshotToldSpans;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.shardserver.engine.key.FreezableTree;
-import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
@@ -15,10 +15,10 @@ import org.tallyring.proto.internal.v1.SnapshotMetricDeletions;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.Tombstone;
+import org.tallyring.shardserver.engine.label.SnapshotChecks;
 import org.tallyring.shardserver.engine.state.DeletedKeys;
 import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.state.SnapshotChecks;
 import org.tallyring.topology.name.KeyRules;
 
 /** Writes the frozen key slots of a namespace as snapshot pieces, and reads them back. */

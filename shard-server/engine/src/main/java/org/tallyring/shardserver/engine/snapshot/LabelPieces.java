@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
@@ -18,11 +18,11 @@ import org.tallyring.proto.internal.v1.SnapshotLabelSets;
 import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
-import org.tallyring.shardserver.engine.state.DailyLabelLimits;
-import org.tallyring.shardserver.engine.state.LabelSets;
+import org.tallyring.shardserver.engine.label.DailyLabelLimits;
+import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;

@@ -8,8 +8,8 @@ import org.tallyring.proto.internal.v1.SnapshotLabelSets;
 import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.state.LabelSets;
-import org.tallyring.shardserver.engine.state.SnapshotChecks;
+import org.tallyring.shardserver.engine.label.LabelSets;
+import org.tallyring.shardserver.engine.label.SnapshotChecks;
 
 /**
  * Converts the counts by label of one part of a named snapshot from storage format 2 to format 3. A

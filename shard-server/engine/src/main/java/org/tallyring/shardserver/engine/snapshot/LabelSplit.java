@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
@@ -11,7 +11,7 @@ import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotLabelSets;
 import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
-import org.tallyring.shardserver.engine.state.LabelSets;
+import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.state.DirectoryEntry;
-import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.HeldNamespace;
+import org.tallyring.shardserver.engine.range.DirectoryEntry;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.HeldNamespace;
+import org.tallyring.shardserver.engine.range.RangeNamespaces;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.state.RangeNamespaces;
 import org.tallyring.shardserver.history.Blob;
 
 /**

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
@@ -10,14 +10,14 @@ import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.BucketWidth;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.requireEqual;
 
 import com.google.protobuf.ByteString;
 import java.util.function.Consumer;
@@ -11,7 +11,7 @@ import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.deduplication.RetainedResults;
 import org.tallyring.shardserver.engine.deduplication.Session;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.history.Feature;
 
 /** Writes and reads the snapshot pieces of sessions and their retained results. */

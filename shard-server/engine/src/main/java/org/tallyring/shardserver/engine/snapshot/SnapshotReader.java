@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.requireEqual;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
@@ -16,8 +16,8 @@ import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPages;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
@@ -27,11 +27,11 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.PrunedLayer;
 import org.tallyring.shardserver.engine.layer.StoredLayer;
-import org.tallyring.shardserver.engine.state.DirectoryEntry;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.DirectoryEntry;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.NamespaceRestores;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.BlobTable;
 import org.tallyring.shardserver.history.Feature;

@@ -1,16 +1,16 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import org.tallyring.proto.internal.v1.SnapshotStrategy;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.HitState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.MetricState;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountQuality;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotStrategy;

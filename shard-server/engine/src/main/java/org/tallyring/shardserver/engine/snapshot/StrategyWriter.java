@@ -8,8 +8,8 @@ import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.HitState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.MetricState;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.snapshot;
 
-import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,9 +8,9 @@ import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
-import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.range.EngineState;
+import org.tallyring.shardserver.engine.range.NamespaceRestores;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFiles;

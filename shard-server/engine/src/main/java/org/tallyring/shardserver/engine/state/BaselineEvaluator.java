@@ -20,7 +20,7 @@ import org.tallyring.query.plan.FirstUse;
 import org.tallyring.query.usual.Usual;
 import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.query.usual.UsualRule;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.topology.window.Interval;

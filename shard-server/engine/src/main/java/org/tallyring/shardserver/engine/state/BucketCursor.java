@@ -2,8 +2,8 @@ package org.tallyring.shardserver.engine.state;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
 /**

@@ -59,13 +59,13 @@ public final class DeletedKeys {
   }
 
   /** The number of deletions that preceded all counts of a slot in a metric. */
-  int countedAfter(String metric, int slot) {
+  public int countedAfter(String metric, int slot) {
     OfMetric deleted = byMetric.get(metric);
     return Math.max(addedAfter.get(slot), deleted == null ? 0 : deleted.numbers.get(slot));
   }
 
   /** See {@link OfMetric}; 0 unless the slot's current key was deleted from the metric. */
-  int idsBefore(String metric, int slot) {
+  public int idsBefore(String metric, int slot) {
     OfMetric deleted = byMetric.get(metric);
     return deleted != null && deleted.numbers.get(slot) > numbers.get(slot)
         ? deleted.idsBefore.get(slot)
@@ -122,7 +122,7 @@ public final class DeletedKeys {
    * @param reserve whether they may have event ids
    * @param tick an upper bound of the ticks of their event ids
    */
-  void delete(BitSet slots, boolean reserve, int tick) {
+  public void delete(BitSet slots, boolean reserve, int tick) {
     count++;
     slots.stream().forEach(slot -> numbers.set(slot, count));
     if (reserve) {
@@ -133,7 +133,7 @@ public final class DeletedKeys {
   }
 
   /** Records a deletion from one metric. The keys keep their slots. */
-  void deleteFrom(String metric, BitSet slots, int tick) {
+  public void deleteFrom(String metric, BitSet slots, int tick) {
     count++;
     slots.stream()
         .forEach(
@@ -159,7 +159,7 @@ public final class DeletedKeys {
   }
 
   /** Frees the reserved slots whose event ids have all expired. */
-  void release(int expiredBefore) {
+  public void release(int expiredBefore) {
     if (oldestTick >= expiredBefore) {
       return;
     }

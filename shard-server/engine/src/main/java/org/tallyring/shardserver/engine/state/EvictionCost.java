@@ -19,7 +19,7 @@ public enum EvictionCost {
 
   private static final long MAX_LOW_BYTES = 256 << 10;
 
-  static EvictionCost of(
+  public static EvictionCost of(
       NamespaceCounts namespace, long bytes, long headBytes, LongSupplier pageableBytes) {
     if (!namespace.history().isPaging()) {
       return isPackableInFormat5(namespace) ? LOW : PROHIBITIVE;
@@ -35,7 +35,7 @@ public enum EvictionCost {
    * Storage format 5 has no directory. A record stays on the heap and is copied into each snapshot,
    * so it can hold neither references nor threshold state, and flushes skip its namespace.
    */
-  static boolean isPackableInFormat5(NamespaceCounts namespace) {
+  public static boolean isPackableInFormat5(NamespaceCounts namespace) {
     return namespace.history().packsRecords()
         && namespace.history().isCrowded()
         && namespace.size().bytes() <= MAX_LOW_BYTES

@@ -7,12 +7,13 @@ import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.engine.counts.CountSum;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerSum;
+import org.tallyring.shardserver.engine.slot.CountSum;
+import org.tallyring.shardserver.engine.slot.LayeredCounts;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 import org.tallyring.topology.window.Interval;
 
 /**

@@ -16,7 +16,7 @@ public final class KeyActivity {
 
   static final long DAY_MILLIS = 86_400_000;
 
-  static final int NEVER = Integer.MIN_VALUE;
+  public static final int NEVER = Integer.MIN_VALUE;
 
   private int[] days = {};
 
@@ -55,7 +55,7 @@ public final class KeyActivity {
    *
    * @param firstDay the earliest day to record for an untracked key
    */
-  void note(RowBlock rows, KeyTable keys, int firstDay) {
+  public void note(RowBlock rows, KeyTable keys, int firstDay) {
     for (int row = 0; row < rows.size; row++) {
       int slot =
           rows.slots[row] == KeyTable.NO_SLOT
@@ -68,7 +68,7 @@ public final class KeyActivity {
   }
 
   /** Records the result of {@link #laterDays}, except for keys that were deleted since. */
-  void note(Map<String, Integer> activeDays, KeyTable keys) {
+  public void note(Map<String, Integer> activeDays, KeyTable keys) {
     activeDays.forEach(
         (key, day) -> {
           int slot = keys.slotOf(key.getBytes(StandardCharsets.UTF_8));
@@ -102,7 +102,7 @@ public final class KeyActivity {
     return idle;
   }
 
-  void forget(BitSet slots) {
+  public void forget(BitSet slots) {
     slots.stream().filter(slot -> slot < days.length).forEach(slot -> days[slot] = NEVER);
   }
 

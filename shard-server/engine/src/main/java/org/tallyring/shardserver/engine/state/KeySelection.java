@@ -103,7 +103,7 @@ public record KeySelection(
   }
 
   /** The keys that have had no increment on a UTC day or later. */
-  static KeySelection idleBefore(int day, KeyActivity activity, KeyTable keys) {
+  public static KeySelection idleBefore(int day, KeyActivity activity, KeyTable keys) {
     BitSet slots = activity.idleBefore(day, keys);
     Predicate<ByteString> matches =
         key -> {

@@ -12,16 +12,19 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.ReceivedLabels;
 import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.counts.ValueCells;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.label.DailyLabelLimits;
+import org.tallyring.shardserver.engine.label.LabelSetIndex;
+import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.LayerSum;
+import org.tallyring.shardserver.engine.slot.LayeredCounts;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.WindowLevel;
@@ -39,7 +42,7 @@ public final class LabelledCounts {
   /**
    * A lateness that keeps windows from becoming final here: only the metric reports corrections.
    */
-  static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
+  public static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
 
   private record ByCombination(LayerSum layers, int keySlot) {}
 
@@ -107,7 +110,7 @@ public final class LabelledCounts {
   }
 
   /** The heap that {@link #freeze} would move into layers or free. */
-  long freezableBytes(ToLongFunction<WindowLevel> closed) {
+  public long freezableBytes(ToLongFunction<WindowLevel> closed) {
     return counts.cellStrategy() != null
         ? counts.buckets().flushing().freezableBytes(closed, history)
         : sets.clearableBytes()
@@ -121,7 +124,7 @@ public final class LabelledCounts {
    *
    * @param closed for each level, the latest end of a bucket that is closed
    */
-  void freeze(ToLongFunction<WindowLevel> closed) {
+  public void freeze(ToLongFunction<WindowLevel> closed) {
     if (counts.cellStrategy() != null) {
       counts.freeze(closed, history, sets.frozen().store());
     } else {
@@ -130,7 +133,7 @@ public final class LabelledCounts {
   }
 
   /** Removes the counts of some keys. */
-  void remove(BitSet keySlots, Deletions deletions) {
+  public void remove(BitSet keySlots, Deletions deletions) {
     BitSet setSlots = new BitSet();
     keySlots.stream().flatMap(sets::setsOf).forEach(setSlots::set);
     counts.remove(setSlots, keySlots, deletions);

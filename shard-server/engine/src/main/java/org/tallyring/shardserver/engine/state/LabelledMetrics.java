@@ -6,15 +6,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.RowBlock;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
 /** The counts by label of all labelled metrics in a namespace. */
-final class LabelledMetrics {
+public final class LabelledMetrics {
 
   private final Map<String, LabelledCounts> byName = new LinkedHashMap<>();
 
@@ -39,7 +39,7 @@ final class LabelledMetrics {
   }
 
   /** Adds rows of a metric, if it has labels. */
-  void add(
+  public void add(
       MetricCounts metric,
       long batch,
       long acceptedAtMillis,

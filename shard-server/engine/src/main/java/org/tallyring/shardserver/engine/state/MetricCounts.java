@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
-import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
+import static org.tallyring.shardserver.engine.slot.CountQuality.NOTHING_MISSING;
 
 import java.util.BitSet;
 import java.util.List;
@@ -8,15 +8,16 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
 import org.tallyring.shardserver.engine.strategy.FixedWindowStrategy;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
@@ -202,12 +203,13 @@ public final class MetricCounts {
   }
 
   /** The finest resolution that queries can use. */
-  BucketWidth bucketWidth() {
+  public BucketWidth bucketWidth() {
     return bucketWidth;
   }
 
   /** See {@link MetricBuckets#freeze}. */
-  void freeze(ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
+  public void freeze(
+      ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
     buckets.flushing().freeze(cutoffs, history, sets);
     if (sets == null) {
       writer.dropCursor();
@@ -218,7 +220,7 @@ public final class MetricCounts {
   }
 
   /** See {@link MetricBuckets#pageOut}. */
-  void pageOut(ToLongFunction<WindowLevel> cutoffs) {
+  public void pageOut(ToLongFunction<WindowLevel> cutoffs) {
     if (buckets.pageOut(cutoffs)) {
       writer.dropCursor();
       // A page has no batch numbers, so the version could otherwise return to an earlier one.
@@ -227,7 +229,7 @@ public final class MetricCounts {
   }
 
   /** See {@link MetricBuckets#remove}. */
-  void remove(BitSet slots, BitSet keySlots, Deletions deletions) {
+  public void remove(BitSet slots, BitSet keySlots, Deletions deletions) {
     buckets.remove(slots, keySlots, deletions);
     writer.keysDeleted(slots);
     if (log != null) {
@@ -241,7 +243,7 @@ public final class MetricCounts {
    *
    * @param batch an unused batch number
    */
-  void revise(
+  public void revise(
       long batch, KeySelection deleted, long nowMillis, long latenessMillis, EventLog events) {
     buckets.update(
         bucket -> {
@@ -271,7 +273,7 @@ public final class MetricCounts {
   }
 
   /** Empties a bucket whose layers cannot be read. */
-  void discard(WindowLevel level, long startMillis) {
+  public void discard(WindowLevel level, long startMillis) {
     BucketCounts bucket = buckets.find(level, startMillis);
     if (bucket != null) {
       bucket.clear();
@@ -280,7 +282,7 @@ public final class MetricCounts {
   }
 
   /** Drops the buckets that end by a time, because some of them cannot be read. */
-  void discardUntil(long endMillis) {
+  public void discardUntil(long endMillis) {
     buckets.dropUntil(endMillis);
     writer.reset();
     since = since.with(NOTHING_MISSING, endMillis);
@@ -294,7 +296,7 @@ public final class MetricCounts {
    *
    * @param batch an unused batch number
    */
-  void markInexact(
+  public void markInexact(
       BucketCounts bucket,
       long maxError,
       long batch,

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
-import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
+import static org.tallyring.shardserver.engine.slot.CountQuality.NOTHING_MISSING;
 
 import com.google.protobuf.ByteString;
 import java.util.Collection;
@@ -11,15 +11,15 @@ import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.ValueChoice;
+import org.tallyring.shardserver.engine.bucket.BucketPages;
+import org.tallyring.shardserver.engine.bucket.BucketSum;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.BucketPages;
-import org.tallyring.shardserver.engine.counts.BucketSum;
-import org.tallyring.shardserver.engine.counts.CountQuality;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
-import org.tallyring.shardserver.engine.counts.TotalCount;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.CountQuality;
+import org.tallyring.shardserver.engine.slot.LayeredCounts;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
+import org.tallyring.shardserver.engine.slot.TotalCount;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.HitLog;
@@ -65,7 +65,7 @@ public final class MetricReads {
   /**
    * A sum that reads no bucket outside the interval, so that a quota needs only those on the heap.
    */
-  long countWithin(Interval interval, int slot) {
+  public long countWithin(Interval interval, int slot) {
     SlotCounts hits = hits(interval);
     if (hits != null) {
       return hits.get(slot);

@@ -55,11 +55,11 @@ public final class MetricRevisions {
     }
   }
 
-  int invalidations() {
+  public int invalidations() {
     return invalidations;
   }
 
-  void restoreInvalidations(int restored) {
+  public void restoreInvalidations(int restored) {
     invalidations = restored;
   }
 
@@ -96,7 +96,7 @@ public final class MetricRevisions {
    * Counts a correction if hits fall into final spans. A sliding window has no buckets to detect
    * it.
    */
-  void noteLateHits(long batch, long finalBeforeMillis, RowBlock rows, int from, int to) {
+  public void noteLateHits(long batch, long finalBeforeMillis, RowBlock rows, int from, int to) {
     for (int i = from; i < to; i++) {
       if (rows.timesMillis[i] < finalBeforeMillis) {
         noteCorrection(batch);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.WhenFull;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.strategy.HeavyHittersStrategy;
 import org.tallyring.shardserver.engine.strategy.Strategy;
@@ -39,7 +39,7 @@ public final class MetricTable {
     return metricsByName.get(metric);
   }
 
-  @Nullable LabelledMetrics labelledMetrics() {
+  public @Nullable LabelledMetrics labelledMetrics() {
     return labelled;
   }
 

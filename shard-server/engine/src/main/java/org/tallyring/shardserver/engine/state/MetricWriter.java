@@ -5,11 +5,12 @@ import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.OpenWindows;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
@@ -61,7 +62,7 @@ public final class MetricWriter {
   }
 
   /** Moves the cursor to the buckets that contain a time. */
-  void moveTo(long timeMillis) {
+  public void moveTo(long timeMillis) {
     cursor.moveTo(timeMillis, finestInBuckets());
   }
 
@@ -89,11 +90,11 @@ public final class MetricWriter {
   }
 
   /** The start of the cursor's base-resolution bucket. */
-  long finestStartMillis() {
+  public long finestStartMillis() {
     return cursor.startMillis(WindowLevel.MINUTE);
   }
 
-  long finestEndMillis() {
+  public long finestEndMillis() {
     return cursor.endMillis(WindowLevel.MINUTE);
   }
 
@@ -124,7 +125,7 @@ public final class MetricWriter {
    * @param batch the batch's number in this process, increasing from 1
    * @param rows rows of this metric whose times lie in the cursor's base-resolution bucket
    */
-  void add(
+  public void add(
       long batch,
       long acceptedAtMillis,
       long latenessMillis,

@@ -10,8 +10,8 @@ import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
@@ -105,7 +105,7 @@ public final class NamespaceCounts {
   }
 
   /** The tick of the event ids that are accepted at a time. */
-  int tickOf(long journalTimeMillis) {
+  public int tickOf(long journalTimeMillis) {
     return EventIdTable.tickOf(
         eventIds == null ? journalTimeMillis : eventIds.shifted(journalTimeMillis));
   }
@@ -121,7 +121,7 @@ public final class NamespaceCounts {
   }
 
   /** Reserves consecutive orders, and returns the first. */
-  long takeValueOrders(int count) {
+  public long takeValueOrders(int count) {
     nextValueOrder += count;
     return nextValueOrder - count;
   }
@@ -148,7 +148,7 @@ public final class NamespaceCounts {
    * Applies a definition if its revision is newer: expires the buckets that it no longer retains,
    * and swaps the strategies that it changes.
    *
-   * @param ttlStartMillis see {@link EngineState#ttlStartMillis}
+   * @param ttlStartMillis see {@code EngineState.ttlStartMillis}
    * @return whether it was applied
    */
   public boolean define(NamespaceDefinition candidate, long ttlStartMillis, EventLog events) {
@@ -206,7 +206,7 @@ public final class NamespaceCounts {
   }
 
   /** The strategy of a metric in the current definition. */
-  Strategy strategyOf(String metric) {
+  public Strategy strategyOf(String metric) {
     return Strategy.of(definitionOf(metric));
   }
 
@@ -319,7 +319,7 @@ public final class NamespaceCounts {
   }
 
   /** Sets the listener for reads that take heap. */
-  void onResize(Runnable listener) {
+  public void onResize(Runnable listener) {
     onResize = listener;
   }
 

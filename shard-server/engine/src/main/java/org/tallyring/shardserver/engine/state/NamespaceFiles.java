@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.tallyring.proto.internal.v1.LayerReference;
-import org.tallyring.shardserver.engine.counts.BucketPages;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.BucketPages;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.StoredLayer;
@@ -42,7 +42,7 @@ public final class NamespaceFiles {
   /**
    * Whether a checkpoint is about to replace references, so that a record would have stale ones.
    */
-  boolean isFlushing() {
+  public boolean isFlushing() {
     return flushing;
   }
 
@@ -91,7 +91,7 @@ public final class NamespaceFiles {
   }
 
   /** The files of layers and event ids that are not blobs. */
-  List<Long> ledgers() {
+  public List<Long> ledgers() {
     Set<Long> files = new TreeSet<>();
     for (Layer layer : layers()) {
       LayerReference stored = layer.reference();
@@ -114,7 +114,7 @@ public final class NamespaceFiles {
   }
 
   /** Whether neither a flush nor an erasure has work left, so that both can skip the namespace. */
-  boolean isSettled() {
+  public boolean isSettled() {
     EventIds ids = namespace.eventIds();
     List<Layer> layers = layers();
     return (layers.isEmpty()

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.List;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
 import org.tallyring.shardserver.engine.strategy.Strategy;
@@ -104,7 +104,7 @@ public final class NamespaceRetention {
    * Advances the watermark within a batch, without compressing. {@link #advanceWatermark} must
    * follow.
    */
-  void expireFor(long timeMillis) {
+  public void expireFor(long timeMillis) {
     if (timeMillis > watermarkMillis) {
       raiseWatermark(timeMillis);
       retire();
@@ -112,7 +112,7 @@ public final class NamespaceRetention {
   }
 
   /** Advances the watermark, and expires and compresses the buckets behind it. */
-  void advanceWatermark(long timeMillis) {
+  public void advanceWatermark(long timeMillis) {
     raiseWatermark(timeMillis);
     retire();
     seal();
@@ -140,7 +140,7 @@ public final class NamespaceRetention {
    * Lets increments from a time on count, although a wrong clock has put the watermark far beyond
    * it. The counts of later times stay in their buckets, and what has expired stays expired.
    */
-  void rewind(long timeMillis) {
+  public void rewind(long timeMillis) {
     watermarkMillis = timeMillis;
     expiryMillis = Math.min(expiryMillis, timeMillis);
     for (MetricCounts metric : namespace.metrics()) {
@@ -192,12 +192,12 @@ public final class NamespaceRetention {
   }
 
   /** Removes the buckets that a flush has emptied from the compression queue. */
-  void afterFreeze() {
+  public void afterFreeze() {
     uncompressed.removeCompressed();
   }
 
   /** See {@link UncompressedBuckets#takeAdded}. */
-  boolean takeAddedBuckets(int atLeast) {
+  public boolean takeAddedBuckets(int atLeast) {
     return uncompressed.takeAdded(atLeast);
   }
 }

@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.LayeredCounts;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.Interval;
 

@@ -76,11 +76,11 @@ public final class Thresholds {
   }
 
   /** Whether an increment can fire any rule. */
-  boolean hasRules() {
+  public boolean hasRules() {
     return !metrics.isEmpty() && evaluators.stream().anyMatch(RuleEvaluator::isActive);
   }
 
-  boolean hasRules(String metric) {
+  public boolean hasRules(String metric) {
     return !evaluators.isEmpty() && metrics.contains(metric);
   }
 
@@ -89,7 +89,7 @@ public final class Thresholds {
    *
    * @param metric its cursor must be on the row's buckets
    */
-  void readBefore(
+  public void readBefore(
       MetricCounts metric, BatchColumns columns, RowBlock rows, int row, KeyTable keys) {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
@@ -113,7 +113,7 @@ public final class Thresholds {
    * Evaluates the rules after the row of the last {@link #readBefore} was added, and logs
    * crossings.
    */
-  void check(MetricCounts metric, RowBlock rows, int row, EventLog events) {
+  public void check(MetricCounts metric, RowBlock rows, int row, EventLog events) {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
       RuleEvaluator evaluator = evaluators.get(i);
@@ -275,7 +275,7 @@ public final class Thresholds {
   }
 
   /** Drops the state of keys that were deleted from some metrics. */
-  void forget(Predicate<String> metrics, BitSet slots) {
+  public void forget(Predicate<String> metrics, BitSet slots) {
     evaluators.stream()
         .filter(evaluator -> metrics.test(evaluator.rule().getMetric()))
         .forEach(evaluator -> evaluator.forget(slots));

@@ -1,5 +1,5 @@
 /**
- * The state of a range. From the outside in: {@link EngineState}, {@link NamespaceCounts}, {@link
+ * The state of one namespace in a range. From the outside in: {@link NamespaceCounts}, {@link
  * MetricCounts}. Labelled counts and threshold rules belong to a namespace.
  */
 @NullMarked

@@ -13,9 +13,9 @@ import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.Users;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /** Estimated numbers of distinct users, in buckets. See {@link UserSketch}. */
 record DistinctStrategy(int log2Registers) implements CellStrategy {

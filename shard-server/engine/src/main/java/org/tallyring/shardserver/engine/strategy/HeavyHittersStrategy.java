@@ -19,15 +19,15 @@ import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
-import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.Summary;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.slot.CountQuality;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /**
  * The keys with the highest counts only, in buckets. See {@link FrequentKeys}. After the swap of

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.strategy;
 
-import org.tallyring.shardserver.engine.counts.SlotCounts;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /** The sums of a sliding window's hits in one interval. */
 record HitCounts(HitLog log, long startMillis, long endMillis) implements SlotCounts {

@@ -2,8 +2,8 @@ package org.tallyring.shardserver.engine.strategy;
 
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.FreezableTree;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 import org.tallyring.shardserver.engine.time.JournalTime;
 
 /**

@@ -13,13 +13,13 @@ import org.tallyring.proto.internal.v1.SnapshotStrategy.MorrisCounters;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 
 /** Morris's approximate counters in buckets. See {@link MorrisScale}. */
 record MorrisStrategy(double base) implements Strategy {

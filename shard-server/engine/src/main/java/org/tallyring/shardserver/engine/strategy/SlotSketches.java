@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.BucketState;
 import org.tallyring.proto.internal.v1.SnapshotStrategy.UserSketches;
 import org.tallyring.query.scan.Users;
-import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.key.FreezableTree;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.SketchCell;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 
 /**
  * The sketches of one bucket's head, by slot. Most have a few users, so those are only their

@@ -10,10 +10,10 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.Summary;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.LayeredCounts;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 import org.tallyring.topology.window.BucketWidth;
 
 /**

@@ -2,11 +2,11 @@ package org.tallyring.shardserver.engine.strategy;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountQuality;
-import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.topology.window.WindowLevel;
 
 /**

@@ -27,7 +27,7 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.Scans;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.query.PublishedRanking;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.topology.range.RangeTable;

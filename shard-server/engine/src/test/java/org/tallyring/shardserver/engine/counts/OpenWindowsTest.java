@@ -14,7 +14,9 @@ import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.Batches;
+import org.tallyring.shardserver.engine.heap.RankingHeap;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.SlotCounts;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 

@@ -2,7 +2,7 @@ package org.tallyring.shardserver.engine.counts;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.engine.counts.RankingHeap.NO_FLOOR;
+import static org.tallyring.shardserver.engine.heap.RankingHeap.NO_FLOOR;
 
 import java.util.Arrays;
 import java.util.BitSet;
@@ -14,6 +14,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.Batches;
+import org.tallyring.shardserver.engine.heap.Ranking;
+import org.tallyring.shardserver.engine.heap.RankingHeap;
+import org.tallyring.shardserver.engine.heap.TopKCandidates;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /** Checks that the incremental ranking equals a full scan under any changes of the counts. */

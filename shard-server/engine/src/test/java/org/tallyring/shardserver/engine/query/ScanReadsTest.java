@@ -37,7 +37,7 @@ import org.tallyring.shardserver.engine.Scans.Term;
 import org.tallyring.shardserver.engine.Scans.Top;
 import org.tallyring.shardserver.engine.Scans.View;
 import org.tallyring.shardserver.engine.Scans.Where;
-import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.heap.Ranking;
 import org.tallyring.shardserver.engine.state.CountsVersion;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;

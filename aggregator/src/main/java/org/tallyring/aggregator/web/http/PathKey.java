@@ -1,0 +1,108 @@
+package org.tallyring.aggregator.web.http;
+
+import com.google.protobuf.ByteString;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.ServiceRequestContextWrapper;
+import io.grpc.StatusRuntimeException;
+import java.util.HexFormat;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.topology.name.KeyRules;
+
+/** Extracts the percent-encoded key from the last segment of a path. */
+public final class PathKey {
+
+  private static final String PARAMETER = "key";
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  private PathKey() {}
+
+  /**
+   * Decodes the key from the raw path. Armeria would replace invalid UTF-8 with U+FFFD, which
+   * yields a different key.
+   *
+   * @throws io.grpc.StatusRuntimeException BAD_KEY if the key is invalid
+   */
+  public static ByteString of(ServiceRequestContext context) {
+    String target = context.request().path();
+    int queryAt = target.indexOf('?');
+    String path = queryAt < 0 ? target : target.substring(0, queryAt);
+    String segment = path.substring(path.lastIndexOf('/') + 1);
+    byte[] key = PercentDecoder.bytes(segment, false);
+    if (key == null) {
+      throw notEncoded(segment);
+    }
+    String violation = KeyRules.violation(key, 0, key.length);
+    if (violation != null) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, PARAMETER, violation);
+    }
+    return ByteString.copyFrom(key);
+  }
+
+  /**
+   * Moves the {@code key} parameter to the end of the path, so that {@link #of} finds it and it is
+   * not rejected as an unknown parameter.
+   *
+   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if there is no key, or more than one
+   */
+  public static ServiceRequestContext fromQuery(ServiceRequestContext context) {
+    HttpRequest request = context.request();
+    String target = request.path();
+    int queryAt = target.indexOf('?');
+    String path = queryAt < 0 ? target : target.substring(0, queryAt);
+    String query = queryAt < 0 ? "" : target.substring(queryAt + 1);
+    String key = null;
+    StringJoiner others = new StringJoiner("&", "?", "").setEmptyValue("");
+    for (String pair : query.isEmpty() ? new String[0] : query.split("&", -1)) {
+      int equals = pair.indexOf('=');
+      String name = PercentDecoder.text(equals < 0 ? pair : pair.substring(0, equals), true);
+      if (!PARAMETER.equals(name)) {
+        others.add(pair);
+      } else if (key != null) {
+        throw Errors.invalid(
+            ErrorReason.ERROR_REASON_BAD_PARAMETER, PARAMETER, "key: given more than once");
+      } else {
+        key = equals < 0 ? "" : pair.substring(equals + 1);
+      }
+    }
+    HttpRequest moved =
+        request.withHeaders(request.headers().toBuilder().path(path + "/" + segment(key) + others));
+    return new ServiceRequestContextWrapper(context) {
+      // updateRequest() would reject some keys as invalid paths.
+      @Override
+      public HttpRequest request() {
+        return moved;
+      }
+    };
+  }
+
+  /** Whether the request has a {@code key} parameter, even a malformed one. */
+  public static boolean isInQuery(ServiceRequestContext context) {
+    return context.queryParams().contains(PARAMETER);
+  }
+
+  /** Converts a query value to a path segment, with every byte percent-encoded. */
+  private static String segment(@Nullable String value) {
+    if (value == null) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_KEY,
+          PARAMETER,
+          "key: none (expected: a key, as the last path segment or as the parameter key)");
+    }
+    byte[] key = PercentDecoder.bytes(value, true);
+    if (key == null) {
+      throw notEncoded(value);
+    }
+    return key.length == 0 ? "" : "%" + HEX.withDelimiter("%").formatHex(key);
+  }
+
+  private static StatusRuntimeException notEncoded(String text) {
+    return Errors.invalid(
+        ErrorReason.ERROR_REASON_BAD_KEY,
+        PARAMETER,
+        "key: " + text + " (expected: percent-encoded UTF-8)");
+  }
+}

@@ -1,0 +1,5 @@
+/** What all REST routes share: parameters, JSON bodies, authorization, limits and errors. */
+@NullMarked
+package org.tallyring.aggregator.web.http;
+
+import org.jspecify.annotations.NullMarked;

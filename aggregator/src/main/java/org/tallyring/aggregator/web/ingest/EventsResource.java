@@ -1,0 +1,296 @@
+package org.tallyring.aggregator.web.ingest;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.primitives.Longs;
+import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.annotation.Param;
+import com.linecorp.armeria.server.annotation.Path;
+import com.linecorp.armeria.server.annotation.Post;
+import io.grpc.StatusRuntimeException;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Authenticator;
+import org.tallyring.access.Caller;
+import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.Role;
+import org.tallyring.aggregator.collect.Cluster;
+import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.RecordCalls;
+import org.tallyring.aggregator.web.http.Parameters;
+import org.tallyring.aggregator.web.http.Permission;
+import org.tallyring.aggregator.web.http.PermissionOf;
+import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.WriteKey;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RowFailure;
+import org.tallyring.proto.v1.RowOutcome;
+import org.tallyring.topology.name.NameRules;
+
+/** Records increments. */
+public final class EventsResource {
+
+  private static final List<String> PARAMETERS =
+      Stream.concat(
+              ForeignEvents.PARAMETERS.stream(),
+              Stream.of("partial", "age_ms", "sequence", "returning", "numbers"))
+          .toList();
+
+  private static final String CLUSTER_HEADER = "tallyring-cluster-id";
+  private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
+
+  private final Cluster cluster;
+  private final RecordCalls calls;
+  private final NamespaceDirectory namespaces;
+  private final Authenticator authenticator;
+  private final MeterRegistry registry;
+
+  public EventsResource(
+      Cluster cluster,
+      RecordCalls calls,
+      NamespaceDirectory namespaces,
+      Authenticator authenticator,
+      MeterRegistry registry) {
+    this.cluster = cluster;
+    this.calls = calls;
+    this.namespaces = namespaces;
+    this.authenticator = authenticator;
+    this.registry = registry;
+  }
+
+  /**
+   * Records one or more events, in the native or a third-party format. One invalid event fails the
+   * whole request, unless it is partial, as one in Segment's format is. After any other failure,
+   * the response reports which events were counted.
+   */
+  @Post("/v1/namespaces/{namespace}/events")
+  @PermissionOf("CounterService/Record")
+  public CompletableFuture<HttpResponse> record(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      AggregatedHttpRequest body) {
+    Parameters fields = new Parameters(context, PARAMETERS);
+    try {
+      context.addAdditionalResponseHeader(
+          CLUSTER_HEADER, cluster.topology().topology().getClusterId());
+      byte[] bytes = EventsBody.decompress(body);
+      if (!EventsBody.isBinaryCloudEvent(body)
+          && Collections.disjoint(ForeignEvents.PARAMETERS, fields.all().keySet())) {
+        SentEvents plain = PlainEvents.read(bytes);
+        if (plain != null) {
+          return record(context, fields, namespace, plain, /* segment= */ false);
+        }
+      }
+      EventsBody events = EventsBody.of(body, bytes);
+      return ForeignEvents.isForeign(fields, events)
+          ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
+          : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
+    } catch (StatusRuntimeException rejection) {
+      return RecordedEvents.nothing(context, rejection);
+    }
+  }
+
+  /** The routes of Segment's SDKs, whose write key names the namespace and the token. */
+  @Post
+  @Path("/v1/batch")
+  @Path("/v1/track")
+  @Permission(Scope.ANONYMOUS) // The token may be in the body, and is checked below.
+  public CompletableFuture<HttpResponse> recordFromSegment(
+      ServiceRequestContext context, AggregatedHttpRequest request) {
+    Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
+    try {
+      EventsBody body = EventsBody.of(request);
+      WriteKey key = writeKey(request, body);
+
+      if (NameRules.violation("writeKey", key.namespace()) != null) {
+        // The key is not quoted, because it may be a token.
+        throw badWriteKey("names no namespace");
+      }
+      RestAuthorizer.setCaller(
+          context, authenticator.identify(authorization(request, key), context.sslSession()));
+      RestAuthorizer.require(context, Role.INGEST, key.namespace());
+      return recordMapped(context, fields, key.namespace(), body, /* allSegment= */ true);
+    } catch (StatusRuntimeException rejection) {
+      return RecordedEvents.nothing(context, rejection);
+    }
+  }
+
+  private static WriteKey writeKey(AggregatedHttpRequest request, EventsBody body) {
+    JsonNode inBody = body.objects().get(0).path("writeKey");
+    WriteKey key =
+        inBody.isTextual()
+            ? WriteKey.parse(inBody.textValue())
+            : WriteKey.ofBasic(request.headers().get(HttpHeaderNames.AUTHORIZATION));
+    if (key == null) {
+      throw badWriteKey("missing");
+    }
+    return key;
+  }
+
+  /** Returns null if there is no token; a client certificate may still identify the caller. */
+  private static @Nullable String authorization(AggregatedHttpRequest request, WriteKey key) {
+    if (key.token() != null) {
+      return "Bearer " + key.token();
+    }
+    String header = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    WriteKey basic = WriteKey.ofBasic(header);
+    if (basic == null) {
+      return header;
+    }
+    return basic.token() == null ? null : "Bearer " + basic.token();
+  }
+
+  private static StatusRuntimeException badWriteKey(String problem) {
+    return Errors.invalid(
+        ErrorReason.ERROR_REASON_BAD_PARAMETER,
+        "writeKey",
+        "writeKey: " + problem + " (expected: NAMESPACE or NAMESPACE:TOKEN)");
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // Nested, because a sent request may have counted.
+  private CompletableFuture<HttpResponse> recordMapped(
+      ServiceRequestContext context,
+      Parameters parameters,
+      String namespace,
+      EventsBody body,
+      boolean allSegment) {
+    boolean segment = allSegment || ForeignEvents.isSegment(body.objects().get(0));
+    return map(
+            context,
+            parameters,
+            namespace,
+            metrics -> new ForeignEvents(parameters, metrics).read(body, allSegment))
+        .thenApply(sent -> record(context, parameters, namespace, sent, segment))
+        .exceptionally(failure -> RecordedEvents.nothing(context, Errors.unwrap(failure)))
+        .thenCompose(Function.identity());
+  }
+
+  /** Maps events by the cached definitions, and again by the stored ones if a metric may be new. */
+  private CompletableFuture<SentEvents> map(
+      ServiceRequestContext context,
+      Parameters parameters,
+      String namespace,
+      Function<MappedMetrics, SentEvents> mapping) {
+    // Events that count 1 each mean the same for every metric.
+    if (Stream.of("delta", "amount", "changes").noneMatch(parameters.all()::containsKey)) {
+      return CompletableFuture.completedFuture(
+          mapping.apply(new MappedMetrics(NamespaceDefinition.getDefaultInstance())));
+    }
+    return namespaces
+        .resolve(namespace, "")
+        .thenApply(MappedMetrics::new)
+        .thenComposeAsync(
+            cached -> {
+              SentEvents sent = mapping.apply(cached);
+              return cached.missed()
+                  ? namespaces
+                      .reload(namespace)
+                      .thenApply(MappedMetrics::new)
+                      .thenApplyAsync(mapping, context.eventLoop())
+                  : CompletableFuture.completedFuture(sent);
+            },
+            context.eventLoop());
+  }
+
+  private CompletableFuture<HttpResponse> record(
+      ServiceRequestContext context,
+      Parameters parameters,
+      String namespace,
+      SentEvents sent,
+      boolean segment) {
+    boolean partial = parameters.flag("partial");
+    String returning = parameters.text("returning");
+    if (returning != null && !returning.equals("count")) {
+      throw Parameters.bad("returning", returning + " (expected: count)");
+    }
+    RecordedEvents reply =
+        new RecordedEvents(context, parameters.reply(), sent, partial, returning != null);
+    if (sent.indexes().isEmpty()) {
+      return reply.of(RecordResponse.getDefaultInstance());
+    }
+    Caller caller = RestAuthorizer.callerOf(context);
+    String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
+    // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
+    boolean fromSdk = segment && requestId == null && !partial;
+    RecordRequest request =
+        EventsDocument.request(namespace, requestId, sent)
+            .setClusterId(context.request().headers().get(CLUSTER_HEADER, ""))
+            .setPartial(partial || fromSdk)
+            .setReturnCounts(returning != null)
+            .setBlind(caller.writesBlind(namespace))
+            .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
+            .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
+            .build();
+    Duration timeout = timeout(context);
+    OrderHeaders.add(context, request, namespaces);
+    MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
+    return malformed
+        .send(() -> calls.record(request, timeout))
+        .thenApply(response -> fromSdk ? forSdk(response) : response)
+        // A direct call completes on a range's loop, which must not format responses.
+        .thenComposeAsync(reply::of, context.eventLoop().withoutContext())
+        .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
+  }
+
+  /** A sender shortens the timeout so that one failed range does not delay the others' outcomes. */
+  private static Duration timeout(ServiceRequestContext context) {
+    String text = context.request().headers().get(TIMEOUT_HEADER);
+    Long millis = text == null ? Long.valueOf(Long.MAX_VALUE) : Longs.tryParse(text);
+    if (millis == null || millis < 1) {
+      throw Parameters.bad(TIMEOUT_HEADER, text + " (expected: a positive integer)");
+    }
+    return Duration.ofMillis(Math.min(millis, context.requestTimeoutMillis()));
+  }
+
+  private static long number(Parameters parameters, String name, long max) {
+    String text = parameters.text(name, "0");
+    Long number = Longs.tryParse(text);
+    if (number == null || number < 0 || number > max) {
+      throw Parameters.bad(name, text + " (expected: 0.." + max + ")");
+    }
+    return number;
+  }
+
+  /**
+   * Meters the rejections, which the SDKs do not report, and fails a request without a valid event.
+   */
+  private RecordResponse forSdk(RecordResponse response) {
+    for (int row = 0; row < response.getOutcomesCount(); row++) {
+      if (response.getOutcomes(row) == RowOutcome.ROW_OUTCOME_REJECTED) {
+        Counter.builder("tallyring.segment.rejected.events")
+            .description(
+                "Events in Segment's format that were rejected, which its SDKs do not report")
+            .tag("reason", response.getReasons(row).name().replace("ERROR_REASON_", ""))
+            .register(registry)
+            .increment();
+      }
+    }
+    if (response.hasError()
+        || response.getRejected() == 0
+        || response.getRejected() < response.getOutcomesCount()) {
+      return response;
+    }
+    RowFailure first = response.getFailures(0);
+    return response.toBuilder()
+        .setError(
+            Errors.toProto(
+                Errors.of(
+                    Errors.codeOfRejection(first.getReason()),
+                    first.getReason(),
+                    first.getMessage())))
+        .build();
+  }
+}

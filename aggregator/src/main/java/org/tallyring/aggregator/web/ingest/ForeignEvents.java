@@ -1,0 +1,230 @@
+package org.tallyring.aggregator.web.ingest;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Maps;
+import java.io.IOException;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.web.http.Json;
+import org.tallyring.aggregator.web.http.Parameters;
+import org.tallyring.mapping.AmountParser;
+import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.JsonEvents;
+import org.tallyring.mapping.LineSpan;
+import org.tallyring.mapping.MappingException;
+import org.tallyring.mapping.MappingOptions;
+import org.tallyring.mapping.MetricNames;
+import org.tallyring.mapping.Metrics;
+import org.tallyring.mapping.RowParser;
+import org.tallyring.mapping.TextNormalizer;
+import org.tallyring.mapping.time.TimeFormat;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.topology.name.EventIdRules;
+import org.tallyring.topology.name.MetricSpelling;
+
+/**
+ * Maps third-party events with the mapping that imports use: CloudEvents, Segment calls, and any
+ * object whose fields are named by query parameters.
+ *
+ * <table>
+ * <caption>Default source fields, which parameters override</caption>
+ * <tr><th></th><th>CloudEvent</th><th>Segment's track</th></tr>
+ * <tr><td>key</td><td>subject</td><td>properties.product_id</td></tr>
+ * <tr><td>metric</td><td>type</td><td>event</td></tr>
+ * <tr><td>time</td><td>time</td><td>timestamp</td></tr>
+ * <tr><td>user</td><td></td><td>userId, else anonymousId</td></tr>
+ * <tr><td>event_id</td><td>id, within source</td><td>messageId</td></tr>
+ * </table>
+ */
+final class ForeignEvents {
+
+  /** The parameters that map fields; {@code a.b} is field b of the object in field a. */
+  static final ImmutableList<String> PARAMETERS =
+      ImmutableList.<String>builder()
+          .addAll(MappingOptions.NAMES)
+          .add("time_format", "quota")
+          .build();
+
+  /** A field that is added to a CloudEvent. No attribute can have its name. */
+  private static final String SCOPED_ID = "@id";
+
+  private static final Map<String, String> PLAIN = Map.of("key", "key");
+  private static final Map<String, String> CLOUD_EVENT =
+      Map.of("key", "subject", "metric_column", "type", "time", "time", "event_id", SCOPED_ID);
+
+  private static final Pattern OPTION =
+      Pattern.compile("--(" + String.join("|", PARAMETERS).replace('_', '-') + ")(?![\\w-])( ?)");
+
+  private final Parameters parameters;
+  private final Metrics metrics;
+  private final MappedEvents events = new MappedEvents();
+
+  /** By the default fields of a kind of object. */
+  private final Map<Map<String, String>, Mapping> mappings = new HashMap<>();
+
+  private record Mapping(Columns columns, JsonEvents reader, RowParser parser) {}
+
+  ForeignEvents(Parameters parameters, Metrics metrics) {
+    this.metrics = metrics;
+    this.parameters = parameters;
+  }
+
+  /** Whether a body needs a mapping. */
+  static boolean isForeign(Parameters parameters, EventsBody body) {
+    JsonNode first = body.objects().get(0);
+    return PARAMETERS.stream().anyMatch(name -> parameters.text(name) != null)
+        || isCloudEvent(first)
+        || isSegment(first);
+  }
+
+  private static boolean isCloudEvent(JsonNode event) {
+    return event.has("specversion");
+  }
+
+  /** Whether the object is a Segment call or a batch of them. */
+  static boolean isSegment(JsonNode event) {
+    return !event.has("key")
+        && (event.path("batch").isArray()
+            || (event.has("messageId") && event.path("type").isTextual()));
+  }
+
+  /**
+   * Maps the objects of a body.
+   *
+   * @param allSegment true on Segment's own routes, where a call need not have a type or a message
+   *     id
+   */
+  SentEvents read(EventsBody body, boolean allSegment) {
+    List<JsonNode> objects = new ArrayList<>();
+    for (JsonNode object : body.objects()) {
+      if (isSegment(object) && object.path("batch").isArray()) {
+        object.get("batch").forEach(objects::add);
+      } else {
+        objects.add(object);
+      }
+    }
+    try {
+      for (int index = 0; index < objects.size(); index++) {
+        JsonNode object = objects.get(index);
+        read(
+            index,
+            body.alone() && objects.size() == 1,
+            object,
+            allSegment || (isSegment(object) && !isCloudEvent(object)));
+      }
+    } catch (MappingException invalid) {
+      String message = withParameterNames(String.valueOf(invalid.getMessage()));
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER, message.split("[: ]", 2)[0], message);
+    }
+    return events.finish(objects.size());
+  }
+
+  /** Rewrites the advice of a mapping, which names options as the command line spells them. */
+  static String withParameterNames(String message) {
+    return OPTION
+        .matcher(message)
+        .replaceAll(
+            option -> option.group(1).replace('-', '_') + option.group(2).replace(' ', '='));
+  }
+
+  private void read(int index, boolean alone, JsonNode object, boolean isSegment) {
+    if (isSegment && !object.path("type").asText("track").equals("track")) {
+      return;
+    }
+    Map<String, String> defaults =
+        isSegment ? segmentFields(object) : isCloudEvent(object) ? CLOUD_EVENT : PLAIN;
+    // Without an id, all events of a source would be deduplicated as one.
+    if (defaults.equals(CLOUD_EVENT) && !object.path("id").asText().isEmpty()) {
+      byte[] id = EventIdRules.within(object.path("source").asText(), object.path("id").asText());
+      ((ObjectNode) object).put(SCOPED_ID, "0x" + HexFormat.of().formatHex(id));
+    }
+    Mapping mapping = mappings.computeIfAbsent(defaults, this::mapping);
+    events.begin(index, alone, quotaFields(object, mapping.columns));
+    try (JsonParser json = (object.isObject() ? object : Json.object()).traverse()) {
+      json.nextToken();
+      String violation = mapping.reader.read(json);
+      if (violation == null) {
+        mapping.reader.emit(index, mapping.parser);
+      } else {
+        mapping.parser.rejected(index, violation);
+      }
+    } catch (IOException e) {
+      throw new AssertionError("a tree is read from memory", e);
+    }
+  }
+
+  /**
+   * Returns the object with an event's quota, or null. Unless the parameter names one, nested
+   * fields, mapped amounts and the columns of a changed row are the sender's data.
+   */
+  private @Nullable JsonNode quotaFields(JsonNode event, Columns columns) {
+    String path = parameters.text("quota");
+    if (path != null) {
+      return path.equals("none") ? null : event.at("/" + path.replace('.', '/'));
+    }
+    boolean hasQuota =
+        (isLimit(event) || isLimit(event.path("limits").path(0)))
+            && !columns.changes()
+            && columns.numbers().stream()
+                .noneMatch(column -> EventAmounts.QUOTA.contains(column.text()));
+    return hasQuota ? event : null;
+  }
+
+  private static boolean isLimit(JsonNode object) {
+    return object.hasNonNull("maximum") && (object.hasNonNull("per") || object.hasNonNull("last"));
+  }
+
+  private static Map<String, String> segmentFields(JsonNode call) {
+    return Map.of(
+        "key",
+        "properties.product_id",
+        "metric_column",
+        "event",
+        "time",
+        "timestamp",
+        "user",
+        call.path("userId").isTextual() ? "userId" : "anonymousId",
+        "event_id",
+        "messageId");
+  }
+
+  private Mapping mapping(Map<String, String> defaults) {
+    Map<String, List<String>> options = new HashMap<>(Maps.transformValues(defaults, List::of));
+    if (parameters.text("amount") != null) {
+      options.remove("metric_column");
+    }
+    options.putAll(parameters.all());
+    String metric = parameters.text("metric");
+    if (metric != null) {
+      options.remove("metric_column");
+    }
+    Columns columns = MappingOptions.parse(options, name -> name);
+    String timeFormat = parameters.text("time_format");
+    return new Mapping(
+        columns,
+        JsonEvents.of(columns, /* optionalColumns= */ true),
+        new RowParser(
+            "body",
+            () -> LineSpan.NONE,
+            TimeFormat.ofMessages(timeFormat, ZoneOffset.UTC, columns.changes()),
+            new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
+            new TextNormalizer(/* exact= */ true),
+            events));
+  }
+
+  private MetricNames.Resolution metric(String cell) {
+    String name = MetricSpelling.of(cell);
+    return new MetricNames.Resolution(name, metrics.require(name));
+  }
+}

@@ -1,0 +1,54 @@
+package org.tallyring.aggregator.web.ingest;
+
+import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.Metrics;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.topology.name.NameRules;
+
+/**
+ * The metrics that one request is mapped to. The shards convert amounts and reject missing metrics,
+ * so that a retry sends the same increments after a metric was created.
+ */
+final class MappedMetrics implements Metrics {
+
+  private final NamespaceDefinition namespace;
+  private boolean missed;
+
+  MappedMetrics(NamespaceDefinition namespace) {
+    this.namespace = namespace;
+  }
+
+  /** Whether the mapping looked up a metric that this definition of the namespace lacks. */
+  boolean missed() {
+    return missed;
+  }
+
+  @Override
+  public @Nullable String require(String name) {
+    return NameRules.violation("metric", name);
+  }
+
+  @Override
+  public int deletions(String name) {
+    return namespace.getDeletedMetricsOrDefault(name, 0);
+  }
+
+  @Override
+  public boolean existed(String name) {
+    return definition(name) != null;
+  }
+
+  @Override
+  public @Nullable MetricDefinition definition(String name) {
+    MetricDefinition metric = Namespaces.metric(namespace, name).orElse(null);
+    missed |= metric == null;
+    return metric;
+  }
+
+  @Override
+  public boolean shardsConvertAmounts() {
+    return true;
+  }
+}

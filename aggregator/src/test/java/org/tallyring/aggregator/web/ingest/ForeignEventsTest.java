@@ -1,0 +1,301 @@
+package org.tallyring.aggregator.web.ingest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.server.HttpStatusException;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.aggregator.web.http.Parameters;
+import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.topology.name.EventIdRules;
+
+/** Tests the conversion of CloudEvents, Segment calls and objects with mapped fields. */
+class ForeignEventsTest {
+
+  /** 2026-12-01T14:41:36Z. */
+  private static final long TIME = 1_796_136_096_000L;
+
+  private static SentEvents sent(String query, byte[] body, String... headers) {
+    String path = "/v1/namespaces/shop/events" + query;
+    RequestHeadersBuilder builder = RequestHeaders.builder(HttpMethod.POST, path);
+    for (int i = 0; i < headers.length; i += 2) {
+      builder.add(headers[i], headers[i + 1]);
+    }
+    ServiceRequestContext context = ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, path));
+    Parameters parameters = new Parameters(context, ForeignEvents.PARAMETERS);
+    ForeignEvents mapping =
+        new ForeignEvents(parameters, new MappedMetrics(NamespaceDefinition.getDefaultInstance()));
+    EventsBody parsed =
+        EventsBody.of(AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)));
+    return ForeignEvents.isForeign(parameters, parsed)
+        ? mapping.read(parsed, /* allSegment= */ false)
+        : EventsDocument.read(parsed);
+  }
+
+  private static SentEvents sent(String query, String body, String... headers) {
+    return sent(query, body.getBytes(StandardCharsets.UTF_8), headers);
+  }
+
+  private static List<Increment> increments(SentEvents sent) {
+
+    for (com.google.rpc.Status error : sent.malformed().values()) {
+      throw Errors.fromProto(error);
+    }
+    return sent.increments();
+  }
+
+  private static byte[] gzipped(String text) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(bytes)) {
+      gzip.write(text.getBytes(StandardCharsets.UTF_8));
+    }
+    return bytes.toByteArray();
+  }
+
+  @Test
+  void aMappingJoinsKeysAndComparesNumbers() {
+    String body = "[{'a':'Ada','t':'Home','ms':30000},{'a':'Bob','t':'Home','ms':900.125}]";
+
+    assertThat(increments(sent("?metric=m&key=a&key=t&where=ms%3E=30000", body.replace('\'', '"'))))
+        .extracting(increment -> increment.getKey().toStringUtf8())
+        .containsExactly("Ada|Home");
+  }
+
+  @Test
+  void aCloudEventCountsItsSubject() {
+    String event =
+        """
+        {"specversion":"1.0","id":"A234","source":"/shop","type":"product.viewed",
+         "subject":"oak-desk","time":"2026-12-01T14:41:36Z","data":{"quantity":3}}\
+        """;
+    Increment once = increments(sent("", event)).get(0);
+    assertThat(once.getKey().toStringUtf8()).isEqualTo("oak-desk");
+    assertThat(once.getMetric()).isEqualTo("product_viewed");
+    assertThat(once.getEventTimeMillis()).isEqualTo(TIME);
+    assertThat(once.getEventId().toByteArray()).isEqualTo(EventIdRules.within("/shop", "A234"));
+    assertThat(increments(sent("?metric=views&delta=data.quantity", "[" + event + "]")).get(0))
+        .isEqualTo(
+            once.toBuilder()
+                .clearMetric()
+                .setDelta(0)
+                .putAmounts("views", Decimals.amount(BigDecimal.valueOf(3)))
+                .build());
+  }
+
+  @Test
+  void aCloudEventWithoutAnIdGetsNoEventId() {
+    String event =
+        "{\"specversion\":\"1.0\",\"source\":\"/shop\",\"type\":\"clicks\",\"subject\":\"a\"}";
+    assertThat(increments(sent("", event)).get(0).getEventId().isEmpty()).isTrue();
+  }
+
+  @Test
+  void aCloudEventMayHaveItsAttributesInHeaders() {
+    Increment increment =
+        increments(
+                sent(
+                    "?key=data.product",
+                    "{\"product\":\"lamp\"}",
+                    "ce-specversion",
+                    "1.0",
+                    "ce-id",
+                    "7",
+                    "ce-source",
+                    "/shop",
+                    "ce-type",
+                    "clicks"))
+            .get(0);
+    assertThat(increment.getKey().toStringUtf8()).isEqualTo("lamp");
+    assertThat(increment.getMetric()).isEqualTo("clicks");
+    assertThat(increment.getEventId().toByteArray()).isEqualTo(EventIdRules.within("/shop", "7"));
+  }
+
+  private static Increment binaryMode(String query, String type, byte[] data, String subject) {
+    return increments(
+            sent(
+                query,
+                data,
+                "content-type",
+                type,
+                "ce-specversion",
+                "1.0",
+                "ce-type",
+                "clicks",
+                "ce-subject",
+                subject))
+        .get(0);
+  }
+
+  @Test
+  void aCloudEventInBinaryModeMayHaveAnyData() {
+    byte[] text = "oak desk".getBytes(StandardCharsets.UTF_8);
+
+    assertThat(
+            binaryMode("", "image/png", new byte[] {-119, 'P', 0}, "lamp").getKey().toStringUtf8())
+        .isEqualTo("lamp");
+    assertThat(binaryMode("?key=data", "text/plain", text, "lamp").getKey().toStringUtf8())
+        .isEqualTo("oak desk");
+    assertThatThrownBy(() -> binaryMode("", "application/json", text, "lamp"))
+        .hasMessageContaining("not JSON");
+  }
+
+  @Test
+  void cloudEventHeadersAreUnquotedBeforeTheyArePercentDecoded() {
+    Map.of(
+            "\"a \\\"b\\\"%20c\"",
+            "a \"b\" c", "%22a%22", "\"a\"", "\"a\" or \"b\"", "\"a\" or \"b\"", "\"", "\"")
+        .forEach(
+            (header, key) ->
+                assertThat(
+                        binaryMode("", "text/plain", new byte[0], header).getKey().toStringUtf8())
+                    .isEqualTo(key));
+  }
+
+  @Test
+  void countsSegmentTrackCallsAndIgnoresOthers() {
+    SentEvents sent =
+        sent(
+            "",
+            """
+            {"batch":[
+              {"type":"identify","messageId":"m-1","userId":"u"},
+              {"type":"track","messageId":"ajs-next-1700000000000-f4ca124298","userId":"u",
+               "event":"Product Clicked","timestamp":"2026-12-01T14:41:36.000Z",
+               "properties":{"product_id":507,"price":19}}],
+             "sentAt":"2026-12-01T14:41:37Z"}\
+            """);
+    assertThat(sent.ignored()).isEqualTo(1);
+    assertThat(sent.indexes()).containsExactly(1);
+    Increment increment = increments(sent).get(0);
+    assertThat(increment.getKey().toStringUtf8()).isEqualTo("507");
+    assertThat(increment.getMetric()).isEqualTo("product_clicked");
+    assertThat(increment.getUser().toStringUtf8()).isEqualTo("u");
+    assertThat(increment.getEventTimeMillis()).isEqualTo(TIME);
+    assertThat(HexFormat.of().formatHex(increment.getEventId().toByteArray())).hasSize(32);
+  }
+
+  @Test
+  void mapsTheFieldsOfArbitraryObjectsByQueryParameters() {
+    SentEvents sent =
+        sent(
+            "?key=line.sku&metric=sold&delta=line.qty&time=at",
+            """
+            {"line":{"sku":"lamp","qty":"2"},"at":"2026-12-01 14:41:36 UTC","shop":1}
+            {"line":{"sku":"desk","qty":3.0},"at":"2026-12-01T15:41:36+0100","shop":1}
+            """);
+    assertThat(increments(sent))
+        .extracting(each -> each.getKey().toStringUtf8() + " " + each.getAmountsOrThrow("sold"))
+        .containsExactly(
+            "lamp " + Decimals.amount(BigDecimal.valueOf(2)),
+            "desk " + Decimals.amount(BigDecimal.valueOf(3)));
+    assertThat(increments(sent)).extracting(Increment::getEventTimeMillis).containsOnly(TIME);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "1796136096",
+        "1796136096.0",
+        "\"1796136096.000000\"",
+        "1796136096000",
+        "\"1796136096000\"",
+        "1796136096000.25",
+        "1796136096000000",
+        "1796136096000000000",
+      })
+  void infersTheUnitOfATimestampFromItsMagnitude(String time) {
+    String body = "{\"id\":\"lamp\",\"created\":" + time + "}";
+
+    assertThat(increments(sent("?key=id&metric=sold&time=created", body)))
+        .extracting(Increment::getEventTimeMillis)
+        .containsExactly(TIME);
+  }
+
+  @Test
+  void eachElementOfAnArrayIsAnIncrementOfItsObject() {
+    SentEvents sent =
+        sent(
+            "?key=order.items.sku&metric=sold&label=country&where=paid%3Dtrue",
+            """
+   {"paid":false,"order":{"items":[{"sku":1}]}}
+   {"paid":true,"country":"DE","order":{"items":[{"sku":2},{"sku":3}]}}
+   """);
+    assertThat(sent.ignored()).isEqualTo(1);
+    assertThat(sent.indexes()).containsExactly(1, 1);
+    assertThat(increments(sent))
+        .extracting(each -> each.getKey().toStringUtf8() + each.getLabelsMap())
+        .containsExactly("2{country=DE}", "3{country=DE}");
+  }
+
+  @Test
+  void aMappedEventKeepsItsQuota() {
+    Increment increment =
+        increments(
+                sent(
+                    "?key=customer&metric=calls",
+                    "{\"customer\":\"acme\",\"maximum\":10,\"per\":\"month\"}"))
+            .get(0);
+    assertThat(increment)
+        .isEqualTo(
+            increments(
+                    sent(
+                        "",
+                        "{\"key\":\"acme\",\"metric\":\"calls\",\"maximum\":10,\"per\":\"month\"}"))
+                .get(0));
+    assertThat(increment.hasLimited()).isTrue();
+  }
+
+  @Test
+  void readsGzippedNdjsonAndRejectsInvalidEncodings() throws IOException {
+    byte[] body =
+        gzipped("{\"key\":\"a\",\"metric\":\"clicks\"}\n{\"key\":\"b\",\"metric\":\"clicks\"}\n");
+    assertThat(increments(sent("", body, "content-encoding", "gzip"))).hasSize(2);
+    assertThatThrownBy(() -> sent("", body, "content-encoding", "br"))
+        .hasMessageContaining("content-encoding: br (expected: gzip or none)");
+    assertThatThrownBy(() -> sent("", "{}", "content-encoding", "gzip"))
+        .hasMessageContaining("invalid or truncated gzip data");
+  }
+
+  @Test
+  void appliesTheBodyLimitAfterDecompression() throws IOException {
+    byte[] bomb = gzipped(" ".repeat(2 * RequestBody.MAX_BYTES));
+    assertThatThrownBy(() -> sent("", bomb, "content-encoding", "gzip"))
+        .isInstanceOf(HttpStatusException.class)
+        .hasMessageContaining("413");
+  }
+
+  @Test
+  void treatsNullAndEmptyFieldsAsAbsent() {
+    Increment increment =
+        increments(
+                sent(
+                    "",
+                    """
+                    {"key":"a","metric":"clicks","user":null,"delta":null,"time":null,"event_id":""}\
+                    """))
+            .get(0);
+    assertThat(increment)
+        .isEqualTo(Increment.newBuilder().setKey(increment.getKey()).setMetric("clicks").build());
+  }
+}

@@ -1,0 +1,5 @@
+/** Generates the shop traffic of the demo. */
+@NullMarked
+package org.tallyring.node.demo;
+
+import org.jspecify.annotations.NullMarked;

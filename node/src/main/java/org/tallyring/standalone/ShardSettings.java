@@ -1,9 +1,0 @@
-package org.tallyring.standalone;
-
-import org.tallyring.shardserver.coordination.CoordinationSettings;
-import org.tallyring.shardserver.journal.JournalSettings;
-import org.tallyring.shardserver.server.ShardServerSettings;
-
-/** Configures a shard that has its own connections to ZooKeeper and the bookies. */
-public record ShardSettings(
-    CoordinationSettings coordination, JournalSettings journal, ShardServerSettings server) {}

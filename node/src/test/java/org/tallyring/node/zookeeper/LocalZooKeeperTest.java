@@ -1,0 +1,41 @@
+package org.tallyring.node.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs.Ids;
+import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class LocalZooKeeperTest {
+
+  /** Longer than the test takes. */
+  private static final int SESSION_MILLIS = 60_000;
+
+  @Test
+  void endSessionsReleasesTheLocksOfAKilledProcess(@TempDir Path data) throws Exception {
+    ZooKeeper killed;
+    try (LocalZooKeeper server = start(data)) {
+      killed = connect(server);
+      killed.create("/lock", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+    }
+    try (LocalZooKeeper next = start(data)) {
+      next.endSessions();
+      try (ZooKeeper client = connect(next)) {
+        assertThat(client.exists("/lock", false)).isNull();
+      }
+    }
+    killed.close();
+  }
+
+  private static LocalZooKeeper start(Path data) throws IOException {
+    return LocalZooKeeper.start(data, "127.0.0.1", 0, 2_000);
+  }
+
+  private static ZooKeeper connect(LocalZooKeeper server) throws IOException {
+    return new ZooKeeper("127.0.0.1:" + server.port(), SESSION_MILLIS, event -> {});
+  }
+}

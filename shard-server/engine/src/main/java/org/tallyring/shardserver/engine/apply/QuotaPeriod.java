@@ -1,0 +1,175 @@
+package org.tallyring.shardserver.engine.apply;
+
+import com.google.common.math.LongMath;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.recording.QuotaResults;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.state.KeyActivity;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.CalendarPeriod;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Reads what keys have used of a quota's window or span, at one time.
+ *
+ * <p>The usage of a span is the highest sum from any of its points to its end. So a refund cancels
+ * earlier charges, but makes no room for later ones once those have left the span. In a calendar
+ * window, and before storage format 5, usage is the plain sum.
+ */
+final class QuotaPeriod {
+  private static final WindowLevel BASE = WindowLevel.MINUTE;
+
+  private final MetricCounts metric;
+  private final BucketWidth width;
+  private final long nowMillis;
+  private final boolean strict;
+
+  /** 0 for a calendar window. */
+  private final long spanMillis;
+
+  private final long startMillis;
+
+  /** The calendar window, or the base buckets that the span overlaps. */
+  private final Interval period;
+
+  /** Null without a horizon, and for a span beyond it. */
+  private final @Nullable HitLog hits;
+
+  QuotaPeriod(MetricCounts metric, Window per, long spanMillis, long nowMillis, boolean strict) {
+    this.metric = metric;
+    this.width = metric.bucketWidth();
+    this.spanMillis = spanMillis;
+    this.nowMillis = nowMillis;
+    this.strict = strict;
+    period = spanMillis > 0 ? untilNow(BASE, nowMillis - spanMillis + 1) : window(per);
+    startMillis = spanMillis > 0 ? nowMillis - spanMillis + 1 : period.startMillis();
+    HitLog log = metric.retainedHits();
+    hits = log != null && spanMillis <= log.horizonMillis() ? log : metric.log();
+  }
+
+  private Interval window(Window per) {
+    if (per == Window.WINDOW_WEEK) {
+      return CalendarPeriod.WEEK.containing(nowMillis, width.calendar());
+    }
+    WindowLevel level = Windows.level(per).orElseThrow();
+    BucketWidth minutes = BucketWidth.MINUTE.in(width.calendar());
+    long start = minutes.start(level, nowMillis);
+    return new Interval(level, width, start, minutes.end(level, start));
+  }
+
+  private Interval untilNow(WindowLevel level, long fromMillis) {
+    long end = width.end(level, width.start(level, Math.max(fromMillis, nowMillis)));
+    return new Interval(level, width, width.start(level, fromMillis), end);
+  }
+
+  long usage(int slot) {
+    if (slot == KeyTable.NO_SLOT) {
+      return 0;
+    }
+    return strict && (spanMillis > 0 || isDropped(startMillis))
+        ? usageFrom(slot, startMillis)
+        : metric.reads().countWithin(period, slot);
+  }
+
+  private long usageFrom(int slot, long fromMillis) {
+    if (hits != null && metric.log() != null) {
+      return hits.usage(slot, fromMillis, period.endMillis());
+    }
+    boolean dropped = isDropped(fromMillis);
+    Interval read =
+        dropped || fromMillis > startMillis
+            ? untilNow(dropped ? WindowLevel.HOUR : BASE, fromMillis)
+            : period;
+    long sum = 0;
+    long usage = 0;
+    for (BucketCounts bucket : metric.buckets().covering(read)) {
+      long count = bucket.get(slot);
+      sum += count;
+      usage = Math.max(0, LongMath.saturatedAdd(usage, count));
+    }
+    // Only the buckets have the increments from before the horizon was set.
+    return hits == null || dropped
+        ? usage
+        : Math.max(
+            hits.usage(slot, fromMillis, read.endMillis()),
+            sum - hits.sum(slot, read.startMillis(), fromMillis));
+  }
+
+  /** Whether a swap has dropped the base bucket of a time, so that only its hour has the counts. */
+  private boolean isDropped(long timeMillis) {
+    return period.level() == BASE && timeMillis < metric.buckets().finestFromMillis();
+  }
+
+  /** When a key's usage next falls; 0 if never. */
+  long resetMillis(int slot, long usage) {
+    if (spanMillis == 0) {
+      return period.level() == WindowLevel.ALL ? 0 : period.endMillis();
+    }
+    if (usage <= 0) {
+      return 0;
+    }
+    if (strict && (hits != null || isDropped(startMillis))) {
+      return firstStart(slot, usage - 1) + spanMillis;
+    }
+    BiPredicate<Long, Long> hasCount =
+        (from, to) -> metric.reads().countWithin(new Interval(BASE, width, from, to), slot) > 0;
+    return search(width, period.endMillis(), hasCount) + spanMillis;
+  }
+
+  /** The time until a key's usage has fallen to {@code target}, or {@link QuotaResults#NEVER}. */
+  long waitMillis(int slot, long target) {
+    if (target < 0 || period.level() == WindowLevel.ALL) {
+      return QuotaResults.NEVER;
+    }
+    return spanMillis == 0
+        ? period.endMillis() - nowMillis
+        : firstStart(slot, target) - startMillis;
+  }
+
+  /** The last UTC day on which a quota reads an increment that counts now. */
+  int lastDay() {
+    return period.level() == WindowLevel.ALL
+        ? Integer.MAX_VALUE
+        : KeyActivity.dayOf(period.endMillis() - 1 + spanMillis);
+  }
+
+  /** The earliest start of the span at which a key's usage is at most {@code target}. */
+  private long firstStart(int slot, long target) {
+    HitLog log = hits;
+    long end = Math.max(period.endMillis(), metric.buckets().finestFromMillis());
+    // Hits are much cheaper to search than buckets.
+    if (log != null
+        && !isDropped(startMillis)
+        && log.sum(slot, period.startMillis(), end) == metric.reads().countWithin(period, slot)) {
+      return search(BucketWidth.MILLISECOND, end, (from, to) -> log.usage(slot, to, end) <= target);
+    }
+    BucketWidth step = log == null ? width : BucketWidth.MILLISECOND;
+    return search(step, end, (from, to) -> usageFrom(slot, to) <= target);
+  }
+
+  /**
+   * Finds the first boundary after the span's start that passes a test, by binary search.
+   *
+   * @param passes gets the last boundary that failed, and the one to test
+   */
+  private long search(BucketWidth step, long endMillis, BiPredicate<Long, Long> passes) {
+    long low = step.start(BASE, startMillis);
+    long high = endMillis;
+    while (step.end(BASE, low) < high) {
+      long middle = Math.max(step.end(BASE, low), step.start(BASE, low + (high - low) / 2));
+      if (passes.test(low, middle)) {
+        high = middle;
+      } else {
+        low = middle;
+      }
+    }
+    return high;
+  }
+}

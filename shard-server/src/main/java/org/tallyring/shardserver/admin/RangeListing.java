@@ -1,0 +1,136 @@
+package org.tallyring.shardserver.admin;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.ListRangesRequest;
+import org.tallyring.proto.v1.ListRangesResponse;
+import org.tallyring.proto.v1.RangeStatus;
+import org.tallyring.shardserver.controller.LoadSource;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.topology.planning.RangeLoads;
+
+/** Collects the status of all ranges from their owners. */
+public final class RangeListing implements LoadSource {
+
+  private static final Logger log = LoggerFactory.getLogger(RangeListing.class);
+
+  private static final long PEER_SECONDS = 5;
+
+  /** Rates measured over a shorter time are too noisy to represent a range's load. */
+  static final long MIN_MEASURED_MILLIS = 30_000;
+
+  private final String shardId;
+  private final ClusterWatch watch;
+  private final ShardRanges ranges;
+  private final Function<Member, CompletableFuture<List<RangeStatus>>> peers;
+
+  public RangeListing(
+      String shardId,
+      ClusterWatch watch,
+      ShardRanges ranges,
+      Function<Member, CompletableFuture<List<RangeStatus>>> peers) {
+    this.shardId = shardId;
+    this.watch = watch;
+    this.ranges = ranges;
+    this.peers = peers;
+  }
+
+  /** Lists the ranges of this shard, or of all owners that respond, sorted by id. */
+  public CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
+    List<CompletableFuture<List<RangeStatus>>> parts = new ArrayList<>();
+    parts.add(local());
+    if (!localOnly) {
+      watch.view().members().values().stream()
+          .filter(member -> !member.getId().equals(shardId))
+          .forEach(member -> parts.add(remote(member)));
+    }
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+        .thenApply(
+            all -> {
+              // Two shards may report a range while it moves; the higher epoch wins.
+              Map<Integer, RangeStatus> byId = new TreeMap<>();
+              for (CompletableFuture<List<RangeStatus>> part : parts) {
+                for (RangeStatus status : part.join()) {
+                  byId.merge(
+                      status.getRangeId(), status, (a, b) -> a.getEpoch() >= b.getEpoch() ? a : b);
+                }
+              }
+              return List.copyOf(byId.values());
+            });
+  }
+
+  @Override
+  public CompletableFuture<Optional<RangeLoads>> measure() {
+    int rangeCount = watch.view().config().getRangeCount();
+    return list(false).thenApply(statuses -> loads(statuses, rangeCount));
+  }
+
+  /** The loads, if every range was measured for long enough. */
+  static Optional<RangeLoads> loads(List<RangeStatus> byId, int rangeCount) {
+    if (byId.size() != rangeCount
+        || byId.stream().anyMatch(range -> range.getMeasuredMillis() < MIN_MEASURED_MILLIS)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        RangeLoads.of(
+            byId.stream().mapToLong(RangeStatus::getIncrementsPerSecond).toArray(),
+            byId.stream().mapToLong(RangeStatus::getBytes).toArray()));
+  }
+
+  private CompletableFuture<List<RangeStatus>> local() {
+    List<CompletableFuture<@Nullable RangeStatus>> pending = new ArrayList<>();
+    for (RangeHandle range : ranges.all()) {
+      pending.add(range.status());
+    }
+    return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
+        .thenApply(
+            all -> {
+              List<RangeStatus> statuses = new ArrayList<>();
+              for (CompletableFuture<@Nullable RangeStatus> future : pending) {
+                RangeStatus status = future.join();
+                if (status != null) {
+                  statuses.add(status);
+                }
+              }
+              return statuses;
+            });
+  }
+
+  /** Requests the status of the ranges that a peer serves. */
+  public static CompletableFuture<List<RangeStatus>> request(PeerChannels channels, Member peer) {
+    return Calls.toFuture(
+            channels
+                .admin(peer.getAddress())
+                .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
+                .listRanges(ListRangesRequest.newBuilder().setLocalOnly(true).build()))
+        .thenApply(ListRangesResponse::getRangesList);
+  }
+
+  private CompletableFuture<List<RangeStatus>> remote(Member peer) {
+    return peers
+        .apply(peer)
+        .exceptionally(
+            failure -> {
+              log.warn(
+                  "{} at {}: cannot list ranges ({})",
+                  peer.getId(),
+                  peer.getAddress(),
+                  failure.toString());
+              return List.of();
+            });
+  }
+}

@@ -1,0 +1,199 @@
+package org.tallyring.shardserver.coordination.curator;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.tallyring.shardserver.coordination.curator.ServerProbe.THREADS;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.apache.zookeeper.Watcher;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ConnectStringParser;
+import org.apache.zookeeper.client.HostProvider;
+import org.apache.zookeeper.client.StaticHostProvider;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.coordination.curator.ServerProbe.Status;
+
+/**
+ * Keeps a ZooKeeper session on a server of the ensemble that responds. Thread-safe.
+ *
+ * <p>ZooKeeper's client waits two thirds of the session timeout for a silent server. It then tries
+ * the servers in turn, the silent one included, and sleeps before each. A failover would wait for
+ * all of that. This class leaves a server that ignores both a heartbeat and a {@link ServerProbe},
+ * and selects the first server that reports a quorum. A wrong suspicion costs a reconnect; the
+ * session stays.
+ */
+public final class ServerSelector implements HostProvider {
+
+  private static final Logger log = LoggerFactory.getLogger(ServerSelector.class);
+
+  /** The interval and the shortest timeout of heartbeats. */
+  private static final int HEARTBEAT_MILLIS = 250;
+
+  /** Applied per heartbeat, for a half-life of 9 s. */
+  private static final double LATENCY_DECAY = 0.98;
+
+  /** Also the initial value, because a JVM that has just started is slow. */
+  private static final int MAX_LATENCY_MILLIS = 1_500;
+
+  private static final int POLL_MILLIS = 20;
+
+  /** Covers a leader election. */
+  private static final int SEARCH_MILLIS = 1_500;
+
+  /** The searches that may fail before the first attempt at any server. Later attempts get one. */
+  private static final int SEARCHES = 3;
+
+  /**
+   * Later attempts use ZooKeeper's own order and backoff, because a server that is up can still
+   * reject the session.
+   */
+  private static final int SELECTIONS = 5;
+
+  private final HostProvider servers;
+  private final AtomicInteger failedSearches = new AtomicInteger();
+  private final AtomicInteger selections = new AtomicInteger();
+  private volatile @Nullable InetSocketAddress selected;
+  private volatile @Nullable InetSocketAddress connected;
+
+  /** The longest recent latency of a heartbeat. Confined to the monitoring thread. */
+  private double latencyMillis = MAX_LATENCY_MILLIS;
+
+  public ServerSelector(HostProvider servers) {
+    this.servers = servers;
+  }
+
+  /** Starts to open a monitored session. */
+  public static ZooKeeper connect(
+      String connectString, int sessionTimeoutMillis, Watcher watcher, ZKClientConfig config)
+      throws IOException {
+    ServerSelector selector =
+        new ServerSelector(
+            new StaticHostProvider(new ConnectStringParser(connectString).getServerAddresses()));
+    ZooKeeper session =
+        new ZooKeeper(connectString, sessionTimeoutMillis, watcher, false, selector, config);
+    selector.monitor(session, () -> session.getState().isAlive());
+    return session;
+  }
+
+  /** Monitors the session that uses this selector, in the background, while it is alive. */
+  public void monitor(ZooKeeper session, BooleanSupplier alive) {
+    if (size() == 1) {
+      return;
+    }
+    THREADS.execute(
+        () -> {
+          while (alive.getAsBoolean()) {
+            try {
+              leaveIfSilent(session);
+            } catch (IOException | InterruptedException | RuntimeException e) {
+              log.debug("Cannot check the ZooKeeper connection", e);
+            }
+            LockSupport.parkNanos(MILLISECONDS.toNanos(HEARTBEAT_MILLIS));
+          }
+        });
+  }
+
+  private void leaveIfSilent(ZooKeeper session) throws IOException, InterruptedException {
+    InetSocketAddress server = connected;
+    if (server == null) {
+      return;
+    }
+    long timeout = Math.max(HEARTBEAT_MILLIS, (long) latencyMillis);
+    long start = System.nanoTime();
+    CountDownLatch response = heartbeat(session);
+    // A heartbeat also waits behind the session's writes, so only the probe is evidence.
+    boolean leave =
+        !response.await(timeout, MILLISECONDS)
+            && ServerProbe.check(server)
+                    .completeOnTimeout(Status.SILENT, 2 * timeout, MILLISECONDS)
+                    .join()
+                == Status.SILENT
+            && response.getCount() > 0
+            && search().filter(other -> !other.equals(server)).isPresent()
+            && response.getCount() > 0
+            && server.equals(connected);
+    double elapsedMillis = (System.nanoTime() - start) / 1e6;
+    latencyMillis =
+        Math.max(latencyMillis * LATENCY_DECAY, Math.min(elapsedMillis, MAX_LATENCY_MILLIS));
+    if (!leave) {
+      return;
+    }
+    log.info("The ZooKeeper server {} does not respond; selecting another.", server);
+    session.getTestable().closeSocket();
+    // The client notices the closed socket only when it sends.
+    var unused = heartbeat(session);
+  }
+
+  private static CountDownLatch heartbeat(ZooKeeper session) {
+    CountDownLatch response = new CountDownLatch(1);
+    session.exists("/", false, (code, path, context, stat) -> response.countDown(), null);
+    return response;
+  }
+
+  @Override
+  public InetSocketAddress next(long spinDelay) {
+    boolean wasConnected = connected != null;
+    connected = null;
+    Optional<InetSocketAddress> serving = Optional.empty();
+    if (size() > 1 && selections.get() < SELECTIONS) {
+      do {
+        serving = search();
+      } while (serving.isEmpty() && failedSearches.incrementAndGet() < SEARCHES);
+      serving.ifPresent(server -> selections.incrementAndGet());
+    }
+    InetSocketAddress next = serving.orElseGet(() -> servers.next(spinDelay));
+    if (wasConnected && serving.isPresent()) {
+      // The caller now sleeps for up to 1 s, to spread thousands of clients. Only an interrupt
+      // skips that.
+      Thread.currentThread().interrupt();
+    }
+    selected = next;
+    return next;
+  }
+
+  private Optional<InetSocketAddress> search() {
+    CompletableFuture<Optional<InetSocketAddress>> found = new CompletableFuture<>();
+    for (int i = 0; i < size(); i++) {
+      THREADS.execute(
+          () -> {
+            InetSocketAddress server = servers.next(0);
+            while (!found.isDone()) {
+              if (ServerProbe.check(server).join() == Status.SERVING) {
+                found.complete(Optional.of(server));
+              }
+              LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
+            }
+          });
+    }
+    return found.completeOnTimeout(Optional.empty(), SEARCH_MILLIS, MILLISECONDS).join();
+  }
+
+  @Override
+  public void onConnected() {
+    servers.onConnected();
+    failedSearches.set(0);
+    selections.set(0);
+    connected = selected;
+  }
+
+  @Override
+  public int size() {
+    return servers.size();
+  }
+
+  @Override
+  public boolean updateServerList(
+      Collection<InetSocketAddress> addresses, InetSocketAddress current) {
+    return servers.updateServerList(addresses, current);
+  }
+}

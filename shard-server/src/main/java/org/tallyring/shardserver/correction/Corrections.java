@@ -1,0 +1,205 @@
+package org.tallyring.shardserver.correction;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
+import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.namespace.KeyDeletions;
+import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.DeleteMetricKeysRequest;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ResetUndoneSourceRequest;
+import org.tallyring.proto.v1.ResetUndoneSourceResponse;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.shardserver.coordination.Versioned;
+import org.tallyring.shardserver.engine.KeyMatches;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+
+/**
+ * Sends a correction to the owners of all affected ranges, following ranges that move. A call
+ * completes when every range has journaled and applied it.
+ */
+public final class Corrections {
+
+  /** The keys' journal entry must fit the smallest allowed entry size limit. */
+  private static final int MAX_KEYS = 100;
+
+  private final RangeTable table;
+  private final NamespaceDirectory namespaces;
+  private final OwnerCalls owners;
+  private final Executor executor;
+
+  /**
+   * Creates the handler.
+   *
+   * @param executor must provide a thread per call
+   */
+  public Corrections(
+      RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners, Executor executor) {
+    this.table = table;
+    this.namespaces = namespaces;
+    this.owners = owners;
+    this.executor = executor;
+  }
+
+  public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
+    check(request);
+    return find(request.getNamespace())
+        .thenApplyAsync(namespace -> deleteKeys(namespace, request, null), executor);
+  }
+
+  public CompletableFuture<DeleteKeysResponse> deleteMetricKeys(DeleteMetricKeysRequest request) {
+    DeleteKeysRequest keys = KeyDeletions.keysOf(request);
+    check(keys);
+    return find(request.getNamespace())
+        .thenApplyAsync(namespace -> deleteKeys(namespace, keys, request.getMetric()), executor);
+  }
+
+  /** Bypasses the cache: after a restore, a stale uid would match nothing. */
+  private CompletableFuture<NamespaceDefinition> find(String namespace) {
+    return namespaces
+        .findStored(namespace.isEmpty() ? Namespaces.DEFAULT : namespace)
+        .thenApply(Versioned::value);
+  }
+
+  private static void check(DeleteKeysRequest request) {
+    if ((request.getKeysCount() == 0) == request.getPrefix().isEmpty()) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "keys",
+          "a deletion needs either keys or a non-empty prefix");
+    }
+    if (request.getKeysCount() > MAX_KEYS) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE,
+          "keys",
+          "keys: " + request.getKeysCount() + " (expected: at most " + MAX_KEYS + ")");
+    }
+    request.getKeysList().forEach(key -> RequestChecks.checkKey("keys", key));
+    if (!request.getPrefix().isEmpty()) {
+      RequestChecks.checkKey("prefix", request.getPrefix());
+    }
+  }
+
+  private DeleteKeysResponse deleteKeys(
+      NamespaceDefinition namespace, DeleteKeysRequest request, @Nullable String metric) {
+    if (metric != null && Namespaces.metric(namespace, metric).isEmpty()) {
+      throw MetricErrors.notFound(metric, namespace.getMetricsList().stream());
+    }
+    KeyHash hash = new KeyHash(namespace.getName());
+    Map<Integer, List<ByteString>> byRange =
+        request.getKeysList().stream()
+            .collect(Collectors.groupingBy(key -> table.rangeOf(hash.hash(key.toByteArray()))));
+    Map<Integer, DeleteKeysResponse> results = new ConcurrentHashMap<>();
+    owners.forEach(
+        table.rangeCount(),
+        rangeId -> {
+          if (byRange.isEmpty() || byRange.containsKey(rangeId)) {
+            DeleteKeysRequest keys =
+                request.toBuilder()
+                    .clearKeys()
+                    .addAllKeys(byRange.getOrDefault(rangeId, List.of()))
+                    .build();
+            DeleteRangeKeysRequest.Builder part =
+                DeleteRangeKeysRequest.newBuilder()
+                    .setRangeId(rangeId)
+                    .setNamespaceUid(namespace.getUid());
+            if (metric == null) {
+              part.setKeys(keys);
+            } else {
+              part.setMetricKeys(KeyDeletions.from(metric, keys));
+            }
+            results.put(
+                rangeId,
+                owners.call(rangeId, stub -> stub.deleteRangeKeys(part.build())).getDeleted());
+          }
+        });
+    return DeleteKeysResponse.newBuilder()
+        .setKeys(results.values().stream().mapToLong(DeleteKeysResponse::getKeys).sum())
+        .addAllExamples(
+            results.values().stream()
+                .flatMap(result -> result.getExamplesList().stream())
+                .sorted(ByteString.unsignedLexicographicalComparator())
+                .limit(KeyMatches.EXAMPLES)
+                .toList())
+        .build();
+  }
+
+  /**
+   * Clears the positions of a source part whose rows were undone, and returns the other positions.
+   */
+  public CompletableFuture<ResetUndoneSourceResponse> reset(ResetUndoneSourceRequest request) {
+    RequestChecks.checkKey("source", request.getSourceBytes());
+    RequestChecks.checkKey("part", request.getPartBytes());
+    return find(request.getNamespace())
+        .thenApplyAsync(namespace -> reset(namespace.getUid(), request), executor);
+  }
+
+  private ResetUndoneSourceResponse reset(long uid, ResetUndoneSourceRequest request) {
+    ResetRangeSourceRequest part =
+        ResetRangeSourceRequest.newBuilder()
+            .setReset(
+                SourceReset.newBuilder()
+                    .setNamespaceUid(uid)
+                    .setSource(request.getSource())
+                    .setPart(request.getPart()))
+            .setDryRun(request.getDryRun())
+            .build();
+    Map<Integer, ResetRangeSourceResponse> results = new ConcurrentSkipListMap<>();
+    owners.forEach(
+        table.rangeCount(),
+        rangeId ->
+            results.put(
+                rangeId,
+                owners.call(
+                    rangeId,
+                    stub -> stub.resetRangeSource(part.toBuilder().setRangeId(rangeId).build()))));
+    ResetUndoneSourceResponse.Builder response =
+        ResetUndoneSourceResponse.newBuilder()
+            .setRangeCount(table.rangeCount())
+            .setNamespaceUid(uid);
+    results.values().forEach(result -> response.addAllPositions(result.getPositionsList()));
+    return response.build();
+  }
+
+  /**
+   * Waits until every range has applied a stored definition. Each would do so a moment later
+   * anyway, but the caller's next query must not see the counts from before the change.
+   */
+  public CompletableFuture<NamespaceDefinition> rollOut(NamespaceDefinition stored) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          owners.forEach(
+              table.rangeCount(),
+              rangeId ->
+                  owners.call(
+                      rangeId,
+                      stub ->
+                          stub.settleNamespace(
+                              SettleNamespaceRequest.newBuilder()
+                                  .setRangeId(rangeId)
+                                  .setNamespace(stored)
+                                  .build())));
+          return stored;
+        },
+        executor);
+  }
+}

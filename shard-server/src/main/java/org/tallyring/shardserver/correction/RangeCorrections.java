@@ -1,0 +1,99 @@
+package org.tallyring.shardserver.correction;
+
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
+import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
+import org.tallyring.proto.namespace.KeyDeletions;
+import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.shardserver.engine.KeyMatches;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.peer.RangeOwners;
+
+/** Journals corrections in the ranges that this shard owns. */
+public final class RangeCorrections {
+
+  private final ShardRanges ranges;
+  private final RangeOwners owners;
+  private final InstantSource clock;
+
+  public RangeCorrections(ShardRanges ranges, RangeOwners owners, InstantSource clock) {
+    this.ranges = ranges;
+    this.owners = owners;
+    this.clock = clock;
+  }
+
+  /** Journals and applies one range's part of a deletion. */
+  public CompletableFuture<DeleteRangeKeysResponse> delete(DeleteRangeKeysRequest request) {
+    int rangeId = request.getRangeId();
+    RangeHandle range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
+    DeleteKeysRequest named =
+        request.hasMetricKeys() ? KeyDeletions.keysOf(request.getMetricKeys()) : request.getKeys();
+    KeysDeleted keys =
+        KeysDeleted.newBuilder()
+            .setNamespaceUid(request.getNamespaceUid())
+            .addAllKeys(named.getKeysList())
+            .setPrefix(named.getPrefix())
+            .setMetric(request.getMetricKeys().getMetric())
+            .setAcceptedAtMillis(clock.millis())
+            .build();
+    JournalEntry entry = JournalEntry.newBuilder().setKeysDeleted(keys).build();
+    // A deletion reads no file, so only a query counts the heavy hitters that are on disk.
+    CompletableFuture<@Nullable KeyMatches> found =
+        range.read(engine -> engine.reads().matches(keys));
+    CompletableFuture<@Nullable KeyMatches> result =
+        named.getDryRun()
+            ? found
+            : found
+                .exceptionally(unreadable -> null)
+                .thenCompose(
+                    before ->
+                        range.append(
+                            entry,
+                            engine ->
+                                before != null && before.count() > engine.lastDeleted().count()
+                                    ? before
+                                    : engine.lastDeleted()));
+    return result.thenApply(
+        matches -> {
+          if (matches == null) {
+            throw RangeOwners.unavailable(rangeId);
+          }
+          return DeleteRangeKeysResponse.newBuilder()
+              .setDeleted(
+                  DeleteKeysResponse.newBuilder()
+                      .setKeys(matches.count())
+                      .addAllExamples(matches.examples()))
+              .build();
+        });
+  }
+
+  /** Journals and applies one range's part of the reset of a source. */
+  public CompletableFuture<ResetRangeSourceResponse> reset(ResetRangeSourceRequest request) {
+    int rangeId = request.getRangeId();
+    RangeHandle range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
+    JournalEntry entry = JournalEntry.newBuilder().setSourceReset(request.getReset()).build();
+    Function<RangeEngine, List<CountedRows>> positions =
+        engine -> engine.reads().countedRows(request.getReset());
+    CompletableFuture<@Nullable List<CountedRows>> result =
+        request.getDryRun() ? range.read(positions) : range.append(entry, positions);
+    return result.thenApply(
+        remaining -> {
+          if (remaining == null) {
+            throw RangeOwners.unavailable(rangeId);
+          }
+          return ResetRangeSourceResponse.newBuilder().addAllPositions(remaining).build();
+        });
+  }
+}

@@ -1,0 +1,5 @@
+/** Streams events from ranges to watchers. */
+@NullMarked
+package org.tallyring.shardserver.event;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,318 @@
+package org.tallyring.shardserver.failure;
+
+import com.google.common.base.Throwables;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.LinkFault;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Suspicions;
+import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.journal.RangeJournals;
+
+/**
+ * Sends heartbeats to the shards that this one monitors, and publishes its {@linkplain LinkFaults
+ * link faults} and its {@linkplain Suspicions votes}. The responses are also the votes for its
+ * clock. It has its own thread and connections, so that other work does not delay it.
+ */
+public final class PeerMonitor implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
+
+  /** With this shard's own, the fewest clocks that outvote a wrong one. */
+  private static final int MIN_PEERS = 2;
+
+  /** How often a shard that is not monitored is polled for its vote. */
+  private static final Duration VOTE_INTERVAL = Duration.ofSeconds(1);
+
+  /** A larger cluster probes no idle links, because that keeps a connection between all pairs. */
+  private static final int MAX_PROBING_SHARDS = 16;
+
+  /** The error of a vote is at most half of this. */
+  private static final Duration MAX_ROUND_TRIP = Duration.ofSeconds(1);
+
+  /**
+   * What the shard publishes in its registration.
+   *
+   * @param votes the incarnations of the monitored shards that should count as failed
+   */
+  private record Findings(
+      List<Long> votes,
+      List<LinkFault> faults,
+      List<String> recentlyCutFrom,
+      boolean cutOffFromBookies,
+      boolean slowDisk) {}
+
+  private final String shardId;
+  private final ClusterWatch watch;
+  private final Peers calls;
+  private final RangeJournals journals;
+  private final BooleanSupplier slowDisk;
+  private final Environment environment;
+  private final Duration timeout;
+  private final ScheduledExecutorService thread;
+
+  /** Guarded by this object's lock, as is each link. */
+  private final PeerLinks links;
+
+  private final LinkHistory history = new LinkHistory();
+  private SortedMap<String, Member> registered = Collections.emptySortedMap();
+  private Set<String> addresses = Set.of();
+  private List<Member> monitored = List.of();
+
+  /** The shards that only vote, if too few are monitored. */
+  private List<Member> voters = List.of();
+
+  private int nextProbed;
+
+  private final Set<Long> awaitedVoters = ConcurrentHashMap.newKeySet();
+
+  private volatile Findings findings = new Findings(List.of(), List.of(), List.of(), false, false);
+  private volatile boolean allLate;
+  private volatile boolean allSilent;
+
+  public PeerMonitor(
+      String shardId,
+      ClusterWatch watch,
+      Peers calls,
+      RangeJournals journals,
+      BooleanSupplier slowDisk,
+      Duration timeout,
+      Environment environment) {
+    this.shardId = shardId;
+    this.watch = watch;
+    this.calls = calls;
+    this.journals = journals;
+    this.slowDisk = slowDisk;
+    this.links = new PeerLinks(timeout, environment.nanos());
+    this.environment = environment;
+    this.timeout = timeout;
+    this.thread = environment.newScheduler(shardId + "-heartbeats");
+  }
+
+  /** Starts monitoring, and calls the listener whenever {@link #announce} has something new. */
+  public void start(Runnable listener) {
+    long interval = timeout.toNanos() / FailureDetector.CHECKS_PER_TIMEOUT;
+    Runnable check =
+        () -> {
+          Findings before = findings;
+          findings = check();
+          if (!findings.equals(before)) {
+            listener.run();
+          }
+        };
+    var unused = thread.scheduleWithFixedDelay(check, interval, interval, TimeUnit.NANOSECONDS);
+    long millis = VOTE_INTERVAL.toMillis();
+    unused = thread.scheduleWithFixedDelay(this::pollVoters, millis, millis, TimeUnit.MILLISECONDS);
+    unused = thread.scheduleWithFixedDelay(this::probeNext, millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Adds the findings to a registration. */
+  public Member.Builder announce(Member.Builder member) {
+    Findings current = findings;
+    return member
+        .addAllSuspectedIncarnations(current.votes)
+        .addAllLinkFaults(current.faults)
+        .addAllRecentlyCutFrom(current.recentlyCutFrom)
+        .setCutOffFromBookies(current.cutOffFromBookies)
+        .setSlowDisk(current.slowDisk);
+  }
+
+  /** Whether it monitors several shards, and all of them are late. */
+  public boolean areAllPeersLate() {
+    return allLate;
+  }
+
+  /** Whether it monitors any shards, and none of them responds. */
+  public boolean reachesNoPeer() {
+    return allSilent;
+  }
+
+  /** Collects the votes for the clock once. Completes with whether every peer has voted. */
+  public synchronized CompletableFuture<Boolean> compareClocks() {
+    followMembers();
+    return environment
+        .orTimeout(
+            CompletableFuture.allOf(
+                Stream.concat(monitored.stream(), voters.stream())
+                    .map(this::heartbeat)
+                    .toArray(CompletableFuture<?>[]::new)),
+            MAX_ROUND_TRIP)
+        .handle((all, failure) -> failure == null);
+  }
+
+  private ClusterView followMembers() {
+    ClusterView view = watch.view();
+    SortedMap<String, Member> previous = registered;
+    registered = view.registered();
+    if (!registered.equals(previous)) {
+      monitored = Suspicions.monitoredBy(shardId, registered);
+      // Starting after this shard spreads the polls over the cluster.
+      voters =
+          Stream.of(registered.tailMap(shardId), registered.headMap(shardId))
+              .flatMap(part -> part.values().stream())
+              .filter(member -> !member.getId().equals(shardId) && !monitored.contains(member))
+              .limit(Math.max(0, MIN_PEERS - monitored.size()))
+              .toList();
+      List<Member> others =
+          registered.values().stream().filter(member -> !member.getId().equals(shardId)).toList();
+      addresses = others.stream().map(Member::getAddress).collect(Collectors.toSet());
+      links.follow(others, monitored, environment.nanos());
+      environment
+          .clock()
+          .setPeers(
+              Stream.concat(monitored.stream(), voters.stream())
+                  .map(Member::getId)
+                  .collect(Collectors.toSet()));
+      pollVoters();
+    }
+    return view;
+  }
+
+  private CompletableFuture<Void> heartbeat(Member member) {
+    long sentAt = environment.nanos();
+    return calls
+        .heartbeat(member)
+        .thenAccept(
+            millis -> {
+              Duration roundTrip = Duration.ofNanos(environment.nanos() - sentAt);
+              if (roundTrip.compareTo(MAX_ROUND_TRIP) <= 0) {
+                environment.clock().vote(member.getId(), millis + roundTrip.toMillis() / 2);
+              }
+            });
+  }
+
+  private synchronized void pollVoters() {
+    for (Member voter : voters) {
+      if (awaitedVoters.add(voter.getIncarnation())) {
+        var unused =
+            heartbeat(voter)
+                .whenComplete((time, failure) -> awaitedVoters.remove(voter.getIncarnation()));
+      }
+    }
+  }
+
+  /** Probes the links without heartbeats in turn. Aggregators and bookies use them too. */
+  private synchronized void probeNext() {
+    if (registered.size() <= MAX_PROBING_SHARDS) {
+      List<Member> others =
+          registered.values().stream()
+              .filter(member -> !member.getId().equals(shardId) && !monitored.contains(member))
+              .toList();
+      if (!others.isEmpty()) {
+        calls.probe(others.get(Math.floorMod(nextProbed++, others.size())));
+      }
+    }
+  }
+
+  private synchronized Findings check() {
+    ClusterView view = followMembers();
+    LinkFaults reported = new LinkFaults(view);
+    Set<String> complainers =
+        reported.about(shardId).stream()
+            .filter(report -> report.kind() == LinkFault.Kind.KIND_UNRELIABLE)
+            .map(LinkFaults.Report::reporter)
+            .collect(Collectors.toSet());
+    long now = environment.nanos();
+    List<LinkFault> faults = links.check(now, calls.checkCalls(addresses), complainers);
+    List<Long> votes = links.votes(reported.unfit(), journals::reachesBookies);
+    allLate = links.areAllLate();
+    allSilent = links.areAllSilent();
+    for (Member member : monitored) {
+      PeerLink link = links.link(member);
+      if (link.trySend(now)) {
+        send(link, () -> heartbeat(member));
+      }
+    }
+    Member self = registered.get(shardId);
+    PeerLink control = links.control().orElse(null);
+    if (self != null && control != null && control.trySend(now)) {
+      send(control, () -> calls.heartbeat(self));
+    }
+    List<String> cutFrom =
+        reported.about(shardId).stream()
+            .filter(LinkFaults.Report::mutual)
+            .map(LinkFaults.Report::reporter)
+            .toList();
+    Findings next =
+        new Findings(
+            votes,
+            faults,
+            history.update(cutFrom, now),
+            journals.isCutOffFromBookies(),
+            slowDisk.getAsBoolean());
+    if (!next.equals(findings)) {
+      logChanges(next);
+    }
+    return next;
+  }
+
+  private void send(PeerLink link, Supplier<CompletableFuture<?>> heartbeat) {
+    var unused =
+        heartbeat.get().whenComplete((time, failure) -> completed(link, heartbeat, failure));
+  }
+
+  private synchronized void completed(
+      PeerLink link, Supplier<CompletableFuture<?>> heartbeat, @Nullable Throwable failure) {
+    if (failure != null) {
+      link.failed(Throwables.getRootCause(failure) instanceof ConnectException);
+      return;
+    }
+    long now = environment.nanos();
+    link.responded(now);
+    if (link.tryFollowUp(now)) {
+      send(link, heartbeat);
+    }
+  }
+
+  private void logChanges(Findings next) {
+    for (Member peer : registered.values()) {
+      String now = describe(peer, next);
+      if (now.equals(describe(peer, findings))) {
+        continue;
+      }
+      if (now.isEmpty()) {
+        log.info("{}: {} responds again", shardId, peer.getId());
+      } else {
+        log.warn("{}: {} at {} {}", shardId, peer.getId(), peer.getAddress(), now);
+      }
+    }
+    if (next.cutOffFromBookies && !findings.cutOffFromBookies) {
+      log.warn("{}: too few of the writable bookies respond", shardId);
+    }
+  }
+
+  private static String describe(Member peer, Findings findings) {
+    for (LinkFault fault : findings.faults) {
+      if (fault.getIncarnation() == peer.getIncarnation()) {
+        return fault.getKind() == LinkFault.Kind.KIND_UNRELIABLE
+            ? "often responds late"
+            : "does not respond";
+      }
+    }
+    return findings.votes.contains(peer.getIncarnation())
+        ? "cannot work with another shard or with the bookies; see tally status"
+        : "";
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

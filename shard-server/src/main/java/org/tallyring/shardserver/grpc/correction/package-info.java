@@ -1,5 +1,0 @@
-/** Calls that change what was counted: deleting keys, and changing definitions in every range. */
-@NullMarked
-package org.tallyring.shardserver.grpc.correction;
-
-import org.jspecify.annotations.NullMarked;

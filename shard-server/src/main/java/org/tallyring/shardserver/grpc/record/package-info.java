@@ -1,5 +1,0 @@
-/** The write path: routes increments from streams, unary calls and other shards to their ranges. */
-@NullMarked
-package org.tallyring.shardserver.grpc.record;
-
-import org.jspecify.annotations.NullMarked;

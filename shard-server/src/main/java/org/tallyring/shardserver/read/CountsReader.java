@@ -1,0 +1,258 @@
+package org.tallyring.shardserver.read;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status.Code;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.tallyring.proto.call.FanOut;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.KeptFrom;
+import org.tallyring.proto.internal.v1.QueryCountsRequest;
+import org.tallyring.proto.internal.v1.QueryCountsResponse;
+import org.tallyring.proto.internal.v1.RangeRevision;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Sampling;
+import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetCountsResponse;
+import org.tallyring.proto.v1.KeyCount;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.window.Intervals;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.topology.name.KeyRules;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.Resolved;
+import org.tallyring.topology.window.TimeSelection;
+
+/** Serves GetCounts from the local ranges and from the owners of the other ranges. */
+public final class CountsReader {
+
+  private static final int MAX_KEYS = 10_000;
+
+  /**
+   * Maximum rounds of bucket selection. The second round uses the retention reported by ranges that
+   * lacked the buckets; the other ranges retain coarser buckets for longer. The third covers a
+   * bucket that expires in between.
+   */
+  private static final int MAX_ROUNDS = 3;
+
+  private final ShardFanOut fanOut;
+  private final NamespaceDirectory namespaces;
+  private final InstantSource clock;
+
+  public CountsReader(ShardFanOut fanOut, NamespaceDirectory namespaces, InstantSource clock) {
+    this.fanOut = fanOut;
+    this.namespaces = namespaces;
+    this.clock = clock;
+  }
+
+  public CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
+    checkKeys(request.getKeysList());
+    TimeSelection selection = Selections.of(request.getWindow());
+    long now = clock.millis();
+    return namespaces
+        .findWithMetric(request.getNamespace(), request.getMetric())
+        .thenCompose(
+            namespace -> {
+              Map<Integer, List<ByteString>> keys =
+                  fanOut.byRange(namespace, request.getKeysList());
+              return counts(
+                  request, selection, namespace, keys, now, KeptBuckets.EVERYTHING, MAX_ROUNDS);
+            });
+  }
+
+  /**
+   * Each range expires buckets by its own watermark, so only the responses reveal which buckets all
+   * ranges retain.
+   */
+  private CompletableFuture<GetCountsResponse> counts(
+      GetCountsRequest request,
+      TimeSelection selection,
+      NamespaceDefinition namespace,
+      Map<Integer, List<ByteString>> keys,
+      long now,
+      KeptBuckets kept,
+      int rounds) {
+    Resolved resolved =
+        Selections.resolve(
+            selection,
+            now,
+            Namespaces.latenessMillis(namespace),
+            NamespaceDirectory.bucketWidth(namespace, request.getMetric()),
+            kept);
+    if (!kept.keeps(resolved.interval())) {
+      throw Errors.of(
+          Code.NOT_FOUND,
+          ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
+          "window: this date range is retained only in buckets of several lengths. Use QueryService.Query");
+    }
+    return query(request.getMetric(), resolved.interval(), namespace, keys)
+        .thenCompose(
+            found -> {
+              if (found.getNotKeptCount() == 0) {
+                AnswerLabel.Builder label =
+                    Selections.label(resolved)
+                        .setAsOfTime(ProtoTimes.timestamp(now))
+                        .setRangesTotal(keys.size())
+                        .setValues(Values.areKeptBy(namespace, request.getMetric()))
+                        .setSampled(Namespaces.isSampled(namespace, request.getMetric()))
+                        .setScale(Namespaces.scale(namespace, request.getMetric()));
+                return CompletableFuture.completedFuture(response(request, label, found));
+              }
+              if (rounds == 1) {
+                throw ShardFanOut.incomplete(found.getRangesCount(), keys.size());
+              }
+              KeptBuckets everywhere = kept.and(Intervals.fromProto(found.getNotKeptList()));
+              return counts(request, selection, namespace, keys, now, everywhere, rounds - 1);
+            });
+  }
+
+  private CompletableFuture<QueryCountsResponse> query(
+      String metric,
+      Interval interval,
+      NamespaceDefinition namespace,
+      Map<Integer, List<ByteString>> keys) {
+    return fanOut
+        .read(
+            keys.keySet(),
+            new ShardFanOut.Read<>(
+                ids -> fanOut.localParts(ids, rangeReader(namespace, metric, interval, keys)),
+                RangeServiceGrpc.getQueryCountsMethod(),
+                ranges ->
+                    QueryCountsRequest.newBuilder()
+                        .setNamespace(namespace.getName())
+                        .setMetric(metric)
+                        .setInterval(Intervals.toProto(interval))
+                        .addAllKeys(ranges.stream().map(keys::get).flatMap(List::stream).toList())
+                        .build(),
+                (response, served) ->
+                    Stream.concat(
+                            response.getRangesList().stream().map(RangeRevision::getRangeId),
+                            response.getNotKeptList().stream().map(KeptFrom::getRangeId))
+                        .toList()))
+        .thenApply(CountsReader::merge);
+  }
+
+  /** Serves a peer. Omits the keys whose ranges this shard does not serve. */
+  public CompletableFuture<QueryCountsResponse> local(
+      NamespaceDefinition namespace, QueryCountsRequest request) {
+    Interval interval = Intervals.fromProto(request.getInterval(), Namespaces.calendar(namespace));
+    Map<Integer, List<ByteString>> keys = fanOut.byRange(namespace, request.getKeysList());
+    return fanOut
+        .local(keys.keySet(), rangeReader(namespace, request.getMetric(), interval, keys))
+        .thenApply(CountsReader::merge);
+  }
+
+  /** A range that does not retain the interval reports its retention instead of counts. */
+  private static BiFunction<Integer, RangeEngine, QueryCountsResponse> rangeReader(
+      NamespaceDefinition namespace,
+      String metric,
+      Interval interval,
+      Map<Integer, List<ByteString>> keys) {
+    long uid = namespace.getUid();
+    boolean values = Values.areKeptBy(namespace, metric);
+    boolean sampled = Namespaces.isSampled(namespace, metric);
+    return (rangeId, engine) -> {
+      QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
+      KeptBuckets kept = engine.reads().kept(uid, metric, interval);
+      if (!kept.keeps(interval)) {
+        return part.addAllNotKept(Intervals.toProto(rangeId, kept)).build();
+      }
+      for (ByteString key : keys.getOrDefault(rangeId, List.of())) {
+        long count =
+            engine
+                .reads()
+                .count(uid, metric, interval, key.toByteArray(), values ? Values.ABSENT : 0);
+        boolean absent = values && count == Values.ABSENT;
+        KeyCount.Builder found =
+            part.addCountsBuilder().setKey(key).setCount(absent ? 0 : count).setAbsent(absent);
+        if (sampled) {
+          found.setSamplingError(
+              Math.sqrt(
+                  Sampling.variance(
+                      digit ->
+                          engine
+                              .reads()
+                              .count(
+                                  uid,
+                                  Sampling.digitMetric(metric, digit),
+                                  interval,
+                                  key.toByteArray(),
+                                  0))));
+        }
+      }
+      RangeRevision.Builder range = part.addRangesBuilder().setRangeId(rangeId);
+      range.setRevision(engine.reads().revision(uid, metric, interval));
+      QualityMessages.write(engine.reads().quality(uid, metric, interval), range::setQuality);
+      return part.build();
+    };
+  }
+
+  private static QueryCountsResponse merge(FanOut.Result<QueryCountsResponse> found) {
+    QueryCountsResponse.Builder merged = QueryCountsResponse.newBuilder();
+    found.responses().forEach(merged::mergeFrom);
+    return merged.build();
+  }
+
+  private static GetCountsResponse response(
+      GetCountsRequest request, AnswerLabel.Builder label, QueryCountsResponse found) {
+    List<RangeRevision> ranges = found.getRangesList();
+    if (request.getRequireComplete() && ranges.size() < label.getRangesTotal()) {
+      throw ShardFanOut.incomplete(ranges.size(), label.getRangesTotal());
+    }
+    if (ranges.isEmpty()) {
+      throw DirectLookups.noOwner();
+    }
+    Map<ByteString, KeyCount> counts = new HashMap<>();
+    for (KeyCount count : found.getCountsList()) {
+      counts.put(count.getKey(), count);
+    }
+    QualityMessages.label(label, ranges.stream().map(RangeRevision::getQuality).toList());
+    GetCountsResponse.Builder response =
+        GetCountsResponse.newBuilder()
+            .setLabel(
+                label
+                    .setRangesIncluded(ranges.size())
+                    .setRevision(ranges.stream().mapToLong(RangeRevision::getRevision).sum()));
+    for (ByteString key : request.getKeysList()) {
+      KeyCount count = counts.get(key);
+      if (count != null) {
+        response.addCounts(count);
+      }
+    }
+    return response.build();
+  }
+
+  public static void checkKeys(List<ByteString> keys) {
+    if (keys.isEmpty() || keys.size() > MAX_KEYS) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE,
+          "keys",
+          "keys: " + keys.size() + " (expected: 1.." + MAX_KEYS + ")");
+    }
+    for (int i = 0; i < keys.size(); i++) {
+      checkKey("keys[" + i + "]", keys.get(i));
+    }
+  }
+
+  public static void checkKey(String field, ByteString key) {
+    byte[] bytes = key.toByteArray();
+    String violation = KeyRules.violation(bytes, 0, bytes.length);
+    if (violation != null) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, field, field + ": " + violation);
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The read path: counts, series and source positions from the ranges of all shards, and the
+ * rankings that aggregators collect. Start at {@link CountsReader}.
+ */
+@NullMarked
+package org.tallyring.shardserver.read;
+
+import org.jspecify.annotations.NullMarked;

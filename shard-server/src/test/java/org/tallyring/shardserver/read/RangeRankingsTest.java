@@ -1,0 +1,82 @@
+package org.tallyring.shardserver.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
+import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
+import static org.tallyring.shardserver.grpc.ShardCluster.key;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.Status.Code;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.CollectedRange;
+import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.shardserver.grpc.InProcessGrpc;
+import org.tallyring.shardserver.grpc.ShardCluster;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
+
+final class RangeRankingsTest {
+
+  @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
+
+  /** Blocks a range's loop until the latch is released. */
+  private static CountDownLatch holdLoop(RangeHandle range) {
+    CountDownLatch held = new CountDownLatch(1);
+    var unused =
+        range.read(
+            engine -> {
+              Uninterruptibles.awaitUninterruptibly(held);
+              return true;
+            });
+    return held;
+  }
+
+  /**
+   * With the new epoch, the aggregator would take the old state's version as the base of the next
+   * delta, and keep the old rankings.
+   */
+  @Test
+  void rankingsKeepTheirEpochIfTheRangeReopensBeforeTheResponse() {
+    ShardCluster cluster = new ShardCluster(grpc, RangeSettings.DEFAULT, 2);
+    RangeHandle lost = cluster.range(FIRST, 0);
+    long epoch = lost.epoch();
+    CountDownLatch retry = cluster.holdTimers(FIRST);
+    cluster.journals.failNextAppend(0, true);
+    RecordRequest click =
+        RecordRequest.newBuilder()
+            .addIncrements(Increment.newBuilder().setKey(key(0)).setMetric("clicks"))
+            .build();
+    assertRejected(
+        Code.UNAVAILABLE,
+        ErrorReason.ERROR_REASON_IN_DOUBT,
+        () -> CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(click));
+    await().until(() -> lost.state() == RangeState.LOST);
+    CountDownLatch reopening = holdLoop(lost);
+    CountDownLatch otherRange = holdLoop(cluster.range(FIRST, 1));
+    retry.countDown();
+    await().until(() -> cluster.range(FIRST, 0).state() == RangeState.FOLLOWING);
+
+    CompletableFuture<CollectTopKResponse> response =
+        cluster.collectTopK(FIRST, CollectTopKRequest.getDefaultInstance());
+    reopening.countDown();
+    await().until(() -> cluster.range(FIRST, 0).state() == RangeState.SERVING);
+    otherRange.countDown();
+
+    assertThat(response.join().getRangesList())
+        .extracting(CollectedRange::getVersion)
+        .extracting(RangeVersion::getRangeId, RangeVersion::getEpoch)
+        .contains(tuple(0, epoch));
+  }
+}
