@@ -32,7 +32,7 @@ import org.tallyring.files.Rejections;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.ReplayTarget;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
@@ -333,7 +333,7 @@ final class ReplayTest {
     StringWriter rejected = new StringWriter();
     HostPort server = HostPort.parse("server", cluster.address());
     ColumnRef key = new ColumnRef("--key", "items.sku");
-    Columns columns = new Columns(key, null, null, null, null, null, null, Map.of());
+    InputColumns columns = new InputColumns(key, null, null, null, null, null, null, Map.of());
     ReplayPlan plan =
         ReplayPlan.of(
             columns,

@@ -50,9 +50,9 @@ public final class ClusterScans {
   /**
    * The merged result of the ranges that responded.
    *
-   * @param reading the id under which the shards have pinned their rankings
+   * @param pinId the id under which the shards have pinned their rankings
    */
-  public record Result(ScanResponse response, int rangesTotal, long reading) {
+  public record Result(ScanResponse response, int rangesTotal, long pinId) {
 
     public boolean isComplete() {
       return response.getRangesCount() == rangesTotal;
@@ -92,7 +92,7 @@ public final class ClusterScans {
     /** Completes with the first error that fails the scan, which cancels the other calls. */
     private final CompletableFuture<Throwable> rejection = new CompletableFuture<>();
 
-    private long reading;
+    private long pinId;
     private volatile boolean allResponded = true;
 
     Scan(ScanRequest request, int rangeCount, CompletableFuture<?> abandoned) {
@@ -103,7 +103,7 @@ public final class ClusterScans {
           loop::schedule);
       this.request = request;
       this.abandoned = abandoned;
-      reading = request.getReading();
+      pinId = request.getPinId();
       minEpochs = new long[rangeCount];
     }
 
@@ -111,7 +111,7 @@ public final class ClusterScans {
     protected CompletableFuture<List<Part<ScanResponse>>> call(List<Integer> ranges) {
       TopologySnapshot topology = updateMinEpochs();
       ScanRequest.Builder next =
-          request.toBuilder().setReading(reading).addAllMinEpochs(Longs.asList(minEpochs));
+          request.toBuilder().setPinId(pinId).addAllMinEpochs(Longs.asList(minEpochs));
       ScanRequest sent =
           (ranges.size() < wanted.size() ? next.clearRanges().addAllRanges(ranges) : next).build();
       disconnected.set(0);
@@ -140,8 +140,8 @@ public final class ClusterScans {
     }
 
     /**
-     * Restarts if a replaced owner has responded. The raised epochs then exclude it, and a new
-     * reading id excludes the rankings that it has pinned.
+     * Restarts if a replaced owner has responded. The raised epochs then exclude it, and a new pin
+     * id excludes the rankings that it has pinned.
      */
     @Override
     protected boolean mustRestart(List<Part<ScanResponse>> newest, boolean overlapping) {
@@ -160,8 +160,8 @@ public final class ClusterScans {
           minEpochs[id] = Math.max(minEpochs[id], range.getEpoch());
         }
       }
-      // Reading ids are odd, so the next one cannot be 0.
-      reading += replaced && reading != 0 && !request.getPinned() ? 2 : 0;
+      // Pin ids are odd, so the next one cannot be 0.
+      pinId += replaced && pinId != 0 && !request.getPinned() ? 2 : 0;
       return replaced;
     }
 
@@ -254,7 +254,7 @@ public final class ClusterScans {
     ClusterScans.Result merge(FanOut.Result<ScanResponse> found) {
       ScanMerge merge = new ScanMerge(request);
       found.responses().forEach(merge::add);
-      return new ClusterScans.Result(merge.result(), wanted.size(), reading);
+      return new ClusterScans.Result(merge.result(), wanted.size(), pinId);
     }
   }
 

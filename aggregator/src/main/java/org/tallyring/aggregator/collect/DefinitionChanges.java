@@ -10,15 +10,15 @@ import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * Forwards namespace changes to a live shard, and updates the {@link NamespaceDirectory} so that
- * the caller's next query sees them. Thread-safe and never blocking.
+ * Forwards namespace changes to a live shard, and updates the {@link NamespaceCache} so that the
+ * caller's next query sees them. Thread-safe and never blocking.
  */
 public final class DefinitionChanges {
 
   private final ShardCalls calls;
-  private final NamespaceDirectory namespaces;
+  private final NamespaceCache namespaces;
 
-  public DefinitionChanges(ShardCalls calls, NamespaceDirectory namespaces) {
+  public DefinitionChanges(ShardCalls calls, NamespaceCache namespaces) {
     this.calls = calls;
     this.namespaces = namespaces;
   }

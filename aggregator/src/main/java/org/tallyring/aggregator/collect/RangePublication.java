@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.tallyring.aggregator.merge.RangePart;
-import org.tallyring.aggregator.merge.Ranking;
+import org.tallyring.aggregator.merge.RankedCounts;
 import org.tallyring.proto.internal.v1.CollectedRange;
 import org.tallyring.proto.internal.v1.LateCorrections;
 import org.tallyring.proto.internal.v1.RangeRanking;
@@ -57,7 +57,7 @@ record RangePublication(
             collected.getVersion().getRangeId(),
             collected.getVersion().getEpoch(),
             0,
-            Ranking.EMPTY,
+            RankedCounts.EMPTY,
             RangePart.NO_FLOOR,
             OptionalLong.of(0)),
         corrections(collected),
@@ -146,13 +146,13 @@ record RangePublication(
         received.hasTotal() ? OptionalLong.of(received.getTotal()) : OptionalLong.empty());
   }
 
-  private static Ranking ranking(RangeRanking received) {
-    Ranking ranking =
-        Ranking.of(
+  private static RankedCounts ranking(RangeRanking received) {
+    RankedCounts ranking =
+        RankedCounts.of(
             received.getKeys().toByteArray(),
             received.getKeyLengthsList(),
             received.getCountsList());
-    return ranking.with(QualityMessages.of(received.getQuality()));
+    return ranking.with(ReceivedQuality.of(received.getQuality()));
   }
 
   /**

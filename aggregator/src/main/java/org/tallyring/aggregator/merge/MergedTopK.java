@@ -14,7 +14,7 @@ import java.util.OptionalLong;
  *     overflows 64 bits
  */
 public record MergedTopK(
-    Ranking ranking, long revision, int rangesIncluded, long floor, OptionalLong total) {
+    RankedCounts ranking, long revision, int rangesIncluded, long floor, OptionalLong total) {
 
   /** Whether the ranking has the top {@code k} keys, or all keys if there are fewer. */
   public boolean holds(int k) {

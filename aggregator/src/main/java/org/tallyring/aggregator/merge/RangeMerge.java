@@ -35,7 +35,7 @@ public final class RangeMerge {
     Map<Integer, RangePart> newest = new HashMap<>();
     parts.forEach(
         part -> newest.merge(part.rangeId(), part, (a, b) -> a.epoch() >= b.epoch() ? a : b));
-    List<Ranking> rankings = new ArrayList<>(newest.size());
+    List<RankedCounts> rankings = new ArrayList<>(newest.size());
     long revision = 0;
     long floor = RangePart.NO_FLOOR;
     for (RangePart part : newest.values()) {
@@ -61,19 +61,19 @@ public final class RangeMerge {
   }
 
   /** Returns the top {@code k} of rankings whose keys are disjoint. */
-  static Ranking top(List<Ranking> rankings, int k) {
+  static RankedCounts top(List<RankedCounts> rankings, int k) {
     PriorityQueue<Cursor> heap = new PriorityQueue<>(Math.max(1, rankings.size()));
     int rows = 0;
     Quality quality = Quality.EXACT;
 
-    for (Ranking ranking : rankings) {
+    for (RankedCounts ranking : rankings) {
       quality = quality.or(ranking.quality());
       if (ranking.size() > 0) {
         heap.add(new Cursor(ranking));
         rows += ranking.size();
       }
     }
-    Ranking.Builder merged = new Ranking.Builder(Math.min(k, rows));
+    RankedCounts.Builder merged = new RankedCounts.Builder(Math.min(k, rows));
     while (merged.size() < k) {
       Cursor cursor = heap.poll();
       if (cursor == null) {
@@ -90,10 +90,10 @@ public final class RangeMerge {
   /** Points to the next unmerged row of a ranking. */
   private static final class Cursor implements Comparable<Cursor> {
 
-    final Ranking ranking;
+    final RankedCounts ranking;
     int index;
 
-    Cursor(Ranking ranking) {
+    Cursor(RankedCounts ranking) {
       this.ranking = ranking;
     }
 

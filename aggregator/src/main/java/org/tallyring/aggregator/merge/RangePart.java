@@ -12,7 +12,7 @@ import java.util.OptionalLong;
  * @param total the sum of the counts of all keys, ranked or not; empty if unavailable
  */
 public record RangePart(
-    int rangeId, long epoch, long revision, Ranking ranking, long floor, OptionalLong total) {
+    int rangeId, long epoch, long revision, RankedCounts ranking, long floor, OptionalLong total) {
 
   /** Indicates that no floor was applied. */
   public static final long NO_FLOOR = Long.MIN_VALUE;

@@ -70,6 +70,6 @@ record KeyRank(QueryPlan plan, QueryScans scans) {
         : new ClusterScans.Result(
             found.response().toBuilder().setAsOfMillis(earlier.getAsOfMillis()).build(),
             found.rangesTotal(),
-            found.reading());
+            found.pinId());
   }
 }

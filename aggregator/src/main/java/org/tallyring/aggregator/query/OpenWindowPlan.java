@@ -11,7 +11,7 @@ import org.tallyring.aggregator.collect.Coverage;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.merge.MergedTopK;
 import org.tallyring.aggregator.merge.Quality;
-import org.tallyring.aggregator.merge.Ranking;
+import org.tallyring.aggregator.merge.RankedCounts;
 import org.tallyring.proto.internal.v1.Interval;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.time.ProtoTimes;
@@ -95,7 +95,7 @@ final class OpenWindowPlan {
     return Optional.of(response.build());
   }
 
-  private static QueryRow root(Ranking ranking, OptionalLong total, Shape shape) {
+  private static QueryRow root(RankedCounts ranking, OptionalLong total, Shape shape) {
     QueryRow.Builder root = QueryRow.newBuilder();
     total.ifPresent(root::setCount);
     long rank = 0;

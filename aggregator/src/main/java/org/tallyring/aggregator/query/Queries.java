@@ -13,7 +13,7 @@ import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.error.Errors;
@@ -45,7 +45,7 @@ public final class Queries {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
   private final InstantSource clock;
-  private final NamespaceDirectory namespaces;
+  private final NamespaceCache namespaces;
   private final CollectedRankings collected;
   private final Collector collector;
   private final OpenWindowPlan openWindows;
@@ -62,7 +62,7 @@ public final class Queries {
    */
   public Queries(
       InstantSource clock,
-      NamespaceDirectory namespaces,
+      NamespaceCache namespaces,
       Collector collector,
       CollectedRankings collected,
       OpenRankings rankings,
@@ -215,7 +215,7 @@ public final class Queries {
               .setRangeCount(scans.rangeCount())
               .setNowMillis(now)
               .addAllRetained(Intervals.toProto(0, kept))
-              .setReading(random.nextLong() | 1)
+              .setPinId(random.nextLong() | 1)
               .build();
     }
     QueryRun run = new QueryRun(plan, scans, now, cursor, abandoned);

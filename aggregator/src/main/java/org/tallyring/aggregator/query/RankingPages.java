@@ -32,7 +32,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
 
   CompletableFuture<Page> top(TimedScan time) {
     ScanRequest.Builder request = ScanRequest.newBuilder().setPlan(time.scan());
-    if (plan.isOneRanking() && cursor.getReading() != 0) {
+    if (plan.isOneRanking() && cursor.getPinId() != 0) {
       return cursor.hasLast() || plan.request().getOffset() == 0
           ? page(time, cursor, plan.k())
           : pageAtOffset(time);
@@ -71,7 +71,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                 time,
                 ScanRequest.newBuilder()
                     .setPlan(time.scan())
-                    .setReading(after.getReading())
+                    .setPinId(after.getPinId())
                     .setRows(rows)))
         .thenApply(
             found -> {
@@ -89,7 +89,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                           ? found.rangesTotal()
                           : scans.cache().rangeCount()),
                   after.toBuilder()
-                      .setReading(found.reading())
+                      .setPinId(found.pinId())
                       .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
                       .build());
             });
@@ -155,7 +155,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
             time,
             ScanRequest.newBuilder()
                 .setPlan(time.scan())
-                .setReading(pinned.getReading())
+                .setPinId(pinned.getPinId())
                 .setPinned(true)
                 .addAllRanges(ranges)
                 .setRows(rows))

@@ -18,7 +18,7 @@ import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.InProcessShard;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.SeededCluster;
@@ -56,7 +56,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final ShardCalls calls;
   private final RecordCalls writes;
   private final CollectedRankings collected;
-  private final NamespaceDirectory namespaces;
+  private final NamespaceCache namespaces;
   private final Collector collector;
   private final ForwardedAdminService admin;
   private final Queries queries;
@@ -78,7 +78,7 @@ public final class AggregatorServices implements AutoCloseable {
     writes = new RecordCalls(cluster, calls);
     collected = new CollectedRankings(System::nanoTime);
     OpenRankings rankings = new OpenRankings(collected);
-    namespaces = new NamespaceDirectory(calls, loop);
+    namespaces = new NamespaceCache(calls, loop);
     collector =
         new Collector(
             cluster,

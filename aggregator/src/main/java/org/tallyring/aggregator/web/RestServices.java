@@ -13,7 +13,7 @@ import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -41,7 +41,7 @@ public final class RestServices {
       ServerBuilder server,
       Queries queries,
       QueryWatches watches,
-      NamespaceDirectory namespaces,
+      NamespaceCache namespaces,
       ForwardedAdminService admin,
       ShardCalls calls,
       RecordCalls writes,

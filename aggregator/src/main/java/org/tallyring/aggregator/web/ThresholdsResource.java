@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.tallyring.access.RequiredPermission.Scope;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -38,9 +38,9 @@ final class ThresholdsResource {
       Stream.concat(Stream.of("metric"), DefinitionField.names(RuleFields.ALL).stream()).toList();
 
   private final ForwardedAdminService admin;
-  private final NamespaceDirectory namespaces;
+  private final NamespaceCache namespaces;
 
-  ThresholdsResource(ForwardedAdminService admin, NamespaceDirectory namespaces) {
+  ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces) {
     this.admin = admin;
     this.namespaces = namespaces;
   }

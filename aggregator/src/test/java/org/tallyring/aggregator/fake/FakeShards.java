@@ -130,7 +130,7 @@ public final class FakeShards {
   private final List<RecordRequest> recorded = new ArrayList<>();
   private int queries;
 
-  /** The rankings pinned by first pages, by shard and reading id. */
+  /** The rankings pinned by first pages, by shard and pin id. */
   private final Map<String, Map<RangeVersion, RankedView>> pinned = new HashMap<>();
 
   /** The shard that received each batch of a stream. */
@@ -415,7 +415,7 @@ public final class FakeShards {
         queries++;
         ScanMerge merge = new ScanMerge(request);
         Map<RangeVersion, RankedView> views =
-            pinned.computeIfAbsent(shardId + request.getReading(), added -> new HashMap<>());
+            pinned.computeIfAbsent(shardId + request.getPinId(), added -> new HashMap<>());
         long asOf =
             clock.millis() + (request.getRows().getProbesCount() > 0 ? probeDelayMillis : 0);
         BiConsumer<RangeVersion, ScanResponse> add =
@@ -449,7 +449,7 @@ public final class FakeShards {
                 ScanResponse.newBuilder()
                     .addAllNotKept(range.keptFrom(scan.bounds().keySet(), needed))
                     .build());
-          } else if (request.getReading() == 0) {
+          } else if (request.getPinId() == 0) {
             add.accept(
                 range.version(),
                 evaluation.run(request.getRows(), key -> rangeOf(key.toStringUtf8()) == range.id));

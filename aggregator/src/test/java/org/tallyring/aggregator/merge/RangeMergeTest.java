@@ -121,7 +121,7 @@ final class RangeMergeTest {
       long floor = floors.get(i);
       List<Row> rows = split.getOrDefault(i, List.of());
       List<Row> sent = rows.stream().filter(row -> row.count() >= floor).toList();
-      Ranking ranking = ranking(sent).first(k);
+      RankedCounts ranking = ranking(sent).first(k);
       parts.add(
           ranking.size() == k
               ? partWithoutFloor(i, 1, 0, ranking)
@@ -145,7 +145,7 @@ final class RangeMergeTest {
   void theHigherEpochWinsWhenARangeHasTwoParts() {
     RangePart old = partWithoutFloor(3, 4, 9, ranking(List.of(new Row(new byte[] {'x'}, 100))));
     RangePart current = partWithoutFloor(3, 5, 2, ranking(List.of(new Row(new byte[] {'x'}, 7))));
-    RangePart other = partWithoutFloor(4, 1, 1, Ranking.EMPTY);
+    RangePart other = partWithoutFloor(4, 1, 1, RankedCounts.EMPTY);
 
     for (List<RangePart> parts :
         List.of(List.of(old, current, other), List.of(current, other, old))) {
@@ -175,7 +175,7 @@ final class RangeMergeTest {
   }
 
   private static RangePart part(int rangeId, OptionalLong total) {
-    return new RangePart(rangeId, 1, 0, Ranking.EMPTY, RangePart.NO_FLOOR, total);
+    return new RangePart(rangeId, 1, 0, RankedCounts.EMPTY, RangePart.NO_FLOOR, total);
   }
 
   @Test
@@ -185,17 +185,17 @@ final class RangeMergeTest {
     assertThat(merged.rangesIncluded()).isZero();
   }
 
-  private static Ranking ranking(List<Row> rows) {
+  private static RankedCounts ranking(List<Row> rows) {
     List<Row> sorted = rows.stream().sorted(ORDER).toList();
     ByteArrayOutputStream keys = new ByteArrayOutputStream();
     sorted.forEach(row -> keys.writeBytes(row.key()));
-    return Ranking.of(
+    return RankedCounts.of(
         keys.toByteArray(),
         sorted.stream().map(row -> row.key().length).toList(),
         sorted.stream().map(Row::count).toList());
   }
 
-  private static List<String> rows(Ranking ranking) {
+  private static List<String> rows(RankedCounts ranking) {
     List<String> rows = new ArrayList<>();
     for (int i = 0; i < ranking.size(); i++) {
       rows.add(new Row(ranking.key(i), ranking.count(i)).toString());
@@ -204,7 +204,7 @@ final class RangeMergeTest {
   }
 
   private static RangePart partWithoutFloor(
-      int rangeId, long epoch, long revision, Ranking ranking) {
+      int rangeId, long epoch, long revision, RankedCounts ranking) {
     return new RangePart(
         rangeId, epoch, revision, ranking, RangePart.NO_FLOOR, OptionalLong.empty());
   }

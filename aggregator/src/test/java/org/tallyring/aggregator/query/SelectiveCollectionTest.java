@@ -23,7 +23,7 @@ import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
 import org.tallyring.aggregator.collect.InProcessShard;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.fake.FakeCluster;
@@ -72,7 +72,7 @@ final class SelectiveCollectionTest {
   private final Queries queries =
       new Queries(
           () -> clock.instant().minusMillis(delayMillis.getAndSet(0)),
-          new NamespaceDirectory(calls, loop),
+          new NamespaceCache(calls, loop),
           collector,
           collected,
           rankings,

@@ -50,7 +50,7 @@ public final class AgingRun implements Callable<Integer> {
         "sums: 10,000 events a second, summed per bucket.",
         "ids: 1,000,000 events a day with UUIDs, sent again after the restart."
       })
-  private Workload workload = Workload.SHOP;
+  private AgingWorkload workload = AgingWorkload.SHOP;
 
   @Option(names = "--days", description = "The number of days. Default: ${DEFAULT-VALUE}.")
   private int days = 365;
@@ -88,8 +88,8 @@ public final class AgingRun implements Callable<Integer> {
   @Mixin private LauncherOptions launcher = new LauncherOptions();
 
   private final long endMillis =
-      System.currentTimeMillis() / Workload.Day.MILLIS * Workload.Day.MILLIS;
-  private final byte[][] keys = new byte[Workload.KEYS][];
+      System.currentTimeMillis() / AgingWorkload.Day.MILLIS * AgingWorkload.Day.MILLIS;
+  private final byte[][] keys = new byte[AgingWorkload.KEYS][];
   private final AtomicLong rejected = new AtomicLong();
   private long sent;
 
@@ -130,7 +130,7 @@ public final class AgingRun implements Callable<Integer> {
   private boolean run(AgedServer server, Path directory)
       throws IOException, InterruptedException, SQLException {
     server.start();
-    SentCounts counts = new SentCounts(endMillis, days);
+    AgingCounts counts = new AgingCounts(endMillis, days);
     List<String> differences = new ArrayList<>();
     try (DailyTable table = new DailyTable(directory.resolve("daily.duckdb"))) {
       age(server, counts, table, new BackupTrial(launcher.tally(), directory.resolve("daily")));
@@ -158,7 +158,7 @@ public final class AgingRun implements Callable<Integer> {
   }
 
   /** Stops the server after the backup, and returns the differences of the restored one. */
-  private List<String> backUpAndRestore(AgedServer server, Path directory, SentCounts counts)
+  private List<String> backUpAndRestore(AgedServer server, Path directory, AgingCounts counts)
       throws IOException, InterruptedException {
     BackupTrial trial = new BackupTrial(launcher.tally(), directory.resolve("backup"));
     try (TallyringClient client = connect(server)) {
@@ -189,7 +189,7 @@ public final class AgingRun implements Callable<Integer> {
     }
   }
 
-  private void age(AgedServer server, SentCounts counts, DailyTable table, BackupTrial backups)
+  private void age(AgedServer server, AgingCounts counts, DailyTable table, BackupTrial backups)
       throws IOException, InterruptedException, SQLException {
     try (TallyringClient client = connect(server);
         ProgressBar progress = progress("days", days)) {
@@ -198,10 +198,10 @@ public final class AgingRun implements Callable<Integer> {
           .namespaces()
           .createMetric(
               NAMESPACE,
-              SentCounts.METRIC,
-              workload == Workload.SHOP ? new String[] {"country", "device"} : new String[0]);
+              AgingCounts.METRIC,
+              workload == AgingWorkload.SHOP ? new String[] {"country", "device"} : new String[0]);
       for (int number = 1; number <= days && rejected.get() == 0; number++) {
-        Workload.Day day = day(number);
+        AgingWorkload.Day day = day(number);
         workload.generate(
             day,
             event -> {
@@ -229,13 +229,13 @@ public final class AgingRun implements Callable<Integer> {
    * Times top-k queries against DuckDB. Each query has a different span, so no result is cached.
    */
   private void timeQueries(
-      TallyringClient client, SentCounts counts, DailyTable table, List<String> differences)
+      TallyringClient client, AgingCounts counts, DailyTable table, List<String> differences)
       throws SQLException {
     table.checkpoint();
     for (int query = 0; query < Math.min(QUERIES, days); query++) {
-      int spanDays = Math.min(SentCounts.SPAN_DAYS, days) - query;
+      int spanDays = Math.min(AgingCounts.SPAN_DAYS, days) - query;
       long started = System.nanoTime();
-      TopK top = client.topK(SentCounts.METRIC, counts.span(query), 100);
+      TopK top = client.topK(AgingCounts.METRIC, counts.span(query), 100);
       long between = System.nanoTime();
       List<Long> expected = table.top(spanDays);
       report(
@@ -247,9 +247,9 @@ public final class AgingRun implements Callable<Integer> {
     }
   }
 
-  private List<String> check(AgedServer server, TallyringClient client, SentCounts counts)
+  private List<String> check(AgedServer server, TallyringClient client, AgingCounts counts)
       throws IOException {
-    if (workload == Workload.IDS) {
+    if (workload == AgingWorkload.IDS) {
       resend(client);
     }
     List<String> differences = counts.compare(client);
@@ -276,19 +276,20 @@ public final class AgingRun implements Callable<Integer> {
         "sent again: %d increments in %.1f s", sent - before, (System.nanoTime() - started) / 1e9);
   }
 
-  private Workload.Day day(int number) {
-    return new Workload.Day(endMillis - (days - number + 1) * Workload.Day.MILLIS, days - number);
+  private AgingWorkload.Day day(int number) {
+    return new AgingWorkload.Day(
+        endMillis - (days - number + 1) * AgingWorkload.Day.MILLIS, days - number);
   }
 
-  private void send(TallyringClient client, Workload.Event event) {
+  private void send(TallyringClient client, AgingWorkload.Event event) {
     Increment.Builder increment =
-        Increment.builder(SentCounts.METRIC, keys[event.rank()])
+        Increment.builder(AgingCounts.METRIC, keys[event.rank()])
             .delta(event.delta())
             .eventTimeMillis(event.timeMillis());
     if (event.country() >= 0) {
       increment
-          .label("country", SentCounts.country(event.country()))
-          .label("device", SentCounts.device(event.device()));
+          .label("country", AgingCounts.country(event.country()))
+          .label("device", AgingCounts.device(event.device()));
     }
     UUID id = event.id();
     client.record(id == null ? increment.build() : increment.eventId(id).build());

@@ -55,15 +55,15 @@ public final class ChurnRun implements Callable<Integer> {
     try (TallyringClient client =
             TallyringClient.builder().servers(server.address()).namespace(NAMESPACE).build();
         ProgressBar progress = AgingRun.progress("days", days)) {
-      client.namespaces().create(NAMESPACE, List.of(SentCounts.METRIC));
+      client.namespaces().create(NAMESPACE, List.of(AgingCounts.METRIC));
       client.namespaces().update(NamespaceUpdate.of(NAMESPACE).keyTtl(Duration.ofDays(TTL_DAYS)));
-      long firstDay = System.currentTimeMillis() / Workload.Day.MILLIS - days;
+      long firstDay = System.currentTimeMillis() / AgingWorkload.Day.MILLIS - days;
       for (int day = 1; day <= days; day++) {
-        long start = (firstDay + day - 1) * Workload.Day.MILLIS;
+        long start = (firstDay + day - 1) * AgingWorkload.Day.MILLIS;
         for (long i = 0; i < KEYS_PER_DAY; i++) {
           client.record(
-              Increment.builder(SentCounts.METRIC, ZipfKeys.key((long) day * KEYS_PER_DAY + i))
-                  .eventTimeMillis(start + i * Workload.Day.MILLIS / KEYS_PER_DAY)
+              Increment.builder(AgingCounts.METRIC, ZipfKeys.key((long) day * KEYS_PER_DAY + i))
+                  .eventTimeMillis(start + i * AgingWorkload.Day.MILLIS / KEYS_PER_DAY)
                   .build());
         }
         progress.step();
@@ -78,7 +78,7 @@ public final class ChurnRun implements Callable<Integer> {
       }
       client.flush();
       QueryResult.Row all =
-          client.query(Query.of(SentCounts.METRIC).countKeys().requireComplete()).total();
+          client.query(Query.of(AgingCounts.METRIC).countKeys().requireComplete()).total();
       long expected = (long) Math.min(days, TTL_DAYS + 1) * KEYS_PER_DAY;
       System.out.printf(
           "%d keys and a total of %d remain; expected: %d%n",

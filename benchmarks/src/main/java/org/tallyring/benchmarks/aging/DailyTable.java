@@ -20,19 +20,19 @@ final class DailyTable implements AutoCloseable {
           + " GROUP BY key ORDER BY total DESC LIMIT 100";
 
   private final DuckDBConnection database;
-  private final long[] today = new long[Workload.KEYS];
+  private final long[] today = new long[AgingWorkload.KEYS];
 
   DailyTable(Path file) throws SQLException {
     database = DriverManager.getConnection("jdbc:duckdb:" + file).unwrap(DuckDBConnection.class);
     execute("CREATE TABLE daily (days_left INTEGER, key VARCHAR, count BIGINT)");
   }
 
-  void add(Workload.Event event) {
+  void add(AgingWorkload.Event event) {
     today[event.rank()] += event.delta();
   }
 
   /** Stores the events added since the last call as the rows of a day. */
-  void endDay(Workload.Day day) throws SQLException {
+  void endDay(AgingWorkload.Day day) throws SQLException {
     try (DuckDBAppender rows = database.createAppender("daily")) {
       for (int rank = 0; rank < today.length; rank++) {
         if (today[rank] != 0) {

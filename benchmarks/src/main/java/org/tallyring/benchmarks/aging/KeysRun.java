@@ -80,14 +80,15 @@ public final class KeysRun implements Callable<Integer> {
         ProgressBar progress = AgingRun.progress("days", MAX_DAYS)) {
       client.namespaces().create(NAMESPACE, METRICS);
       long start =
-          (System.currentTimeMillis() / Workload.Day.MILLIS - MAX_DAYS) * Workload.Day.MILLIS;
+          (System.currentTimeMillis() / AgingWorkload.Day.MILLIS - MAX_DAYS)
+              * AgingWorkload.Day.MILLIS;
       long keys = 0;
       for (int day = 0; day < MAX_DAYS && client.totals().failed() == 0; day++) {
         for (int i = 0; i < KEYS_PER_DAY; i++, keys++) {
           for (String metric : METRICS) {
             client.record(
                 Increment.builder(metric, ZipfKeys.key(keys))
-                    .eventTimeMillis(start + keys * Workload.Day.MILLIS / KEYS_PER_DAY)
+                    .eventTimeMillis(start + keys * AgingWorkload.Day.MILLIS / KEYS_PER_DAY)
                     .build());
           }
         }

@@ -17,8 +17,8 @@ record QueryShape(String name, Query query, String sql) {
 
   private static final Query VIEWS = Query.of(ShopTables.VIEWS);
   private static final Query TOP = VIEWS.rankKeys().k(100);
-  private static final String COUNTRY = SentCounts.country(1);
-  private static final String DEVICE = SentCounts.device(0);
+  private static final String COUNTRY = AgingCounts.country(1);
+  private static final String DEVICE = AgingCounts.device(0);
   private static final String KEY = ZipfKeys.key(5000);
   private static final String TOP_100_SQL = " GROUP BY key ORDER BY n DESC, key LIMIT 100";
 
@@ -71,7 +71,7 @@ record QueryShape(String name, Query query, String sql) {
                 GROUP BY country, key) GROUP BY country"""),
           new QueryShape(
               "total by country",
-              VIEWS.by("country").k(Workload.COUNTRY_COUNT),
+              VIEWS.by("country").k(AgingWorkload.COUNTRY_COUNT),
               "SELECT sum(views) n FROM labelled WHERE day >= $first GROUP BY country"),
           new QueryShape(
               "series of the total",

@@ -85,13 +85,13 @@ public final class QueryShapesRun implements Callable<Integer> {
     try (ProgressBar progress = AgingRun.progress("days", ShopTables.DAYS)) {
       for (int day = 0; day < ShopTables.DAYS; day++) {
         LocalDate date = firstDate.plusDays(day);
-        long start = date.toEpochDay() * Workload.Day.MILLIS;
+        long start = date.toEpochDay() * AgingWorkload.Day.MILLIS;
         for (int i = 0; i < eventsPerDay; i++) {
-          Workload.Event event =
-              Workload.shopEvent(start + i * Workload.Day.MILLIS / eventsPerDay, random);
+          AgingWorkload.Event event =
+              AgingWorkload.shopEvent(start + i * AgingWorkload.Day.MILLIS / eventsPerDay, random);
           String key = ZipfKeys.key(event.rank());
-          String country = SentCounts.country(event.country());
-          String device = SentCounts.device(event.device());
+          String country = AgingCounts.country(event.country());
+          String device = AgingCounts.device(event.device());
           boolean isPurchase = i % EVENTS_PER_PURCHASE == 0;
           Increment.Builder increment =
               isPurchase

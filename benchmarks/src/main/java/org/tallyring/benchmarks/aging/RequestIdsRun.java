@@ -69,7 +69,7 @@ public final class RequestIdsRun implements Callable<Integer> {
 
   private final KeyHash hash = new KeyHash(NAMESPACE);
   private final long resetMillis =
-      YearMonth.now(ZoneOffset.UTC).plusMonths(1).atDay(1).toEpochDay() * Workload.Day.MILLIS;
+      YearMonth.now(ZoneOffset.UTC).plusMonths(1).atDay(1).toEpochDay() * AgingWorkload.Day.MILLIS;
 
   private RequestIdsRun() {}
 

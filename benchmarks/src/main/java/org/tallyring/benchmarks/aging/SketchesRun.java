@@ -79,7 +79,7 @@ public final class SketchesRun implements Callable<Integer> {
 
   @Mixin private LauncherOptions launcher = new LauncherOptions();
 
-  private final long today = System.currentTimeMillis() / Workload.Day.MILLIS;
+  private final long today = System.currentTimeMillis() / AgingWorkload.Day.MILLIS;
   private final List<String> keys =
       IntStream.range(0, KEYS).mapToObj(key -> "/page/" + key).toList();
 
@@ -125,13 +125,13 @@ public final class SketchesRun implements Callable<Integer> {
 
   private void createMetric(AgedServer server, TallyringClient client)
       throws IOException, InterruptedException {
-    client.namespaces().create(NAMESPACE, List.of(SentCounts.METRIC));
+    client.namespaces().create(NAMESPACE, List.of(AgingCounts.METRIC));
     Process swap =
         new ProcessBuilder(
                 launcher.tally().toString(),
                 "metric",
                 "swap",
-                SentCounts.METRIC,
+                AgingCounts.METRIC,
                 "--strategy=" + use.strategy,
                 "--namespace=" + NAMESPACE,
                 "--server=" + server.address())
@@ -141,12 +141,12 @@ public final class SketchesRun implements Callable<Integer> {
       throw new IOException("tally metric swap failed");
     }
     if (use == Use.BUYERS) {
-      client.namespaces().addLabel(NAMESPACE, SentCounts.METRIC, "country");
+      client.namespaces().addLabel(NAMESPACE, AgingCounts.METRIC, "country");
     }
   }
 
   private long startMillis(int day) {
-    return (today - days + day) * Workload.Day.MILLIS;
+    return (today - days + day) * AgingWorkload.Day.MILLIS;
   }
 
   private void generate(int day, Consumer<Event> events) {
@@ -156,7 +156,7 @@ public final class SketchesRun implements Callable<Integer> {
           new Event(
               random.nextInt(KEYS),
               random.nextInt(use.users),
-              startMillis(day) + i * Workload.Day.MILLIS / use.eventsPerDay));
+              startMillis(day) + i * AgingWorkload.Day.MILLIS / use.eventsPerDay));
     }
   }
 
@@ -166,7 +166,7 @@ public final class SketchesRun implements Callable<Integer> {
           day - 1,
           event -> {
             Increment.Builder increment =
-                Increment.builder(SentCounts.METRIC, keys.get(event.key))
+                Increment.builder(AgingCounts.METRIC, keys.get(event.key))
                     .user("u" + event.user)
                     .eventTimeMillis(event.timeMillis);
             if (use == Use.BUYERS) {
@@ -190,7 +190,7 @@ public final class SketchesRun implements Callable<Integer> {
 
   private List<TopK.Item> top(TallyringClient client, int firstDay, int endDay) {
     long started = System.nanoTime();
-    TopK top = client.topK(SentCounts.METRIC, between(firstDay, endDay), 100);
+    TopK top = client.topK(AgingCounts.METRIC, between(firstDay, endDay), 100);
     System.out.printf(
         "top 100 of days %d to %d: %.0f ms%n",
         firstDay + 1, endDay, (System.nanoTime() - started) / 1e6);
@@ -211,7 +211,7 @@ public final class SketchesRun implements Callable<Integer> {
     }
     Map<String, Long> counted = new HashMap<>();
     for (List<String> some : Lists.partition(keys, 1_000)) {
-      counted.putAll(client.count(SentCounts.METRIC, some, between(firstDay, endDay)).byKey());
+      counted.putAll(client.count(AgingCounts.METRIC, some, between(firstDay, endDay)).byKey());
     }
     // A range's keys fit into one sketch of heavy hitters, so those counts are exact.
     double tolerance = use == Use.HEAVY_HITTERS ? 0 : TOLERANCE;

@@ -109,7 +109,7 @@ public final class RankingsRun implements Callable<Integer> {
     int port = FreePorts.find(LAST_PORT_OFFSET);
     Collection<Long> pids = start(port);
     Events events = new Events(keys);
-    ResultTable table = new ResultTable(Duration.ofSeconds(seconds));
+    RankingsTable table = new RankingsTable(Duration.ofSeconds(seconds));
     System.out.printf(
         Locale.ROOT,
         "%,d keys on %s, %d s per row%n%n",

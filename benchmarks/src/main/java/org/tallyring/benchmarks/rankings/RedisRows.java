@@ -29,7 +29,7 @@ final class RedisRows {
   private RedisRows() {}
 
   /** Loads the sets that the row reads into an empty server, and measures the row. */
-  static void measure(String row, RedisServer redis, Events events, ResultTable table)
+  static void measure(String row, RedisServer redis, Events events, RankingsTable table)
       throws IOException {
     boolean ranks = row.equals("redis-ranks");
     try (Closer closer = Closer.create()) {

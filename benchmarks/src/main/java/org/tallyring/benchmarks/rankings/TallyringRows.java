@@ -42,7 +42,7 @@ final class TallyringRows implements AutoCloseable {
   private static final Duration VIEW_EXPIRY = Duration.ofSeconds(65);
 
   private final Events events;
-  private final ResultTable table;
+  private final RankingsTable table;
   private final Duration warmUp;
   private final Supplier<ServerCpu> cpu;
   private final TallyringClient shop;
@@ -56,7 +56,11 @@ final class TallyringRows implements AutoCloseable {
   private int bursts;
 
   TallyringRows(
-      String address, Supplier<ServerCpu> cpu, Events events, ResultTable table, Duration warmUp) {
+      String address,
+      Supplier<ServerCpu> cpu,
+      Events events,
+      RankingsTable table,
+      Duration warmUp) {
     this.cpu = cpu;
     this.events = events;
     this.table = table;

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     name = "benchmarks/run redis",
     sortOptions = false,
     mixinStandardHelpOptions = true,
-    subcommands = {NewKeys.class, DecisionComparison.class},
+    subcommands = {NewKeyComparison.class, DecisionComparison.class},
     description = {
       "Sends the same increments to Tallyring and to Redis in turn, and prints both rates and their ratio.",
       "Each run has a new server with every key counted once."

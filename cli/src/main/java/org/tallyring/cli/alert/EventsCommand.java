@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.audit.IncrementListing;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
@@ -102,14 +102,14 @@ public final class EventsCommand implements Callable<Integer> {
       }
       increments.print(
           server,
-          namespace == null ? Namespaces.DEFAULT : NameChecks.checked("--namespace", namespace),
+          namespace == null ? Namespaces.DEFAULT : NameArguments.checked("--namespace", namespace),
           console,
           output.format());
       return ExitCode.DONE;
     }
     WatchEventsRequest.Builder request =
         WatchEventsRequest.newBuilder()
-            .setNamespace(namespace == null ? "" : NameChecks.checked("--namespace", namespace))
+            .setNamespace(namespace == null ? "" : NameArguments.checked("--namespace", namespace))
             .addAllKinds(checkedKinds())
             .setHitSampleRate(sample)
             .setKept(kept);

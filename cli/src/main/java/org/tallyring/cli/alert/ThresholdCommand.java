@@ -5,7 +5,7 @@ import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.MetricOption;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.WindowOptions;
@@ -74,7 +74,7 @@ public final class ThresholdCommand {
     @Override
     public void run() {
       ThresholdRule.Builder rule =
-          RuleFields.parse(fields).setName(NameChecks.checked("name", name));
+          RuleFields.parse(fields).setName(NameArguments.checked("name", name));
       checkBeforeConnecting();
       String namespaceName = namespace.name();
       try (ServerConnection connection = server.connection()) {
@@ -94,7 +94,7 @@ public final class ThresholdCommand {
     }
 
     private void checkBeforeConnecting() {
-      Optional.ofNullable(fields.text("key")).ifPresent(NameChecks::key);
+      Optional.ofNullable(fields.text("key")).ifPresent(NameArguments::key);
       Optional.ofNullable(fields.text("last")).ifPresent(WindowOptions::span);
       String limit = fields.text("limit");
       String rearm = fields.text("rearm_below");
@@ -150,7 +150,7 @@ public final class ThresholdCommand {
       DeleteThresholdRequest request =
           DeleteThresholdRequest.newBuilder()
               .setNamespace(namespace.name())
-              .setName(NameChecks.checked("name", name))
+              .setName(NameArguments.checked("name", name))
               .build();
       callAdmin(stub -> stub.deleteThreshold(request));
       printDeleted(name);

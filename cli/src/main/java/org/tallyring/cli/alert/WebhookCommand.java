@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -86,7 +86,7 @@ public final class WebhookCommand {
     @Override
     public void run() {
       SetWebhookRequest request =
-          WebhookFields.parse(NameChecks.checked("name", name), fields)
+          WebhookFields.parse(NameArguments.checked("name", name), fields)
               .setNamespace(namespace.name())
               .setSecret(suppliedSecret())
               .build();
@@ -179,7 +179,7 @@ public final class WebhookCommand {
       TestWebhookRequest request =
           TestWebhookRequest.newBuilder()
               .setNamespace(namespace.name())
-              .setName(NameChecks.checked("name", name))
+              .setName(NameArguments.checked("name", name))
               .build();
       TestWebhookResponse response = callAdmin(stub -> stub.testWebhook(request));
       Listing listing = new Listing("webhooks", "name", "delivered", "failure");
@@ -211,7 +211,7 @@ public final class WebhookCommand {
       DeleteWebhookRequest request =
           DeleteWebhookRequest.newBuilder()
               .setNamespace(namespace.name())
-              .setName(NameChecks.checked("name", name))
+              .setName(NameArguments.checked("name", name))
               .build();
       callAdmin(stub -> stub.deleteWebhook(request));
       printDeleted(name);

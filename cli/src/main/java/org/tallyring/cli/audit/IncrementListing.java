@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
@@ -73,7 +73,7 @@ public final class IncrementListing {
     ListIncrementsRequest.Builder request =
         ListIncrementsRequest.newBuilder()
             .setNamespace(namespace)
-            .setKey(ByteString.copyFrom(NameChecks.key(Objects.requireNonNull(key))))
+            .setKey(ByteString.copyFrom(NameArguments.key(Objects.requireNonNull(key))))
             .setMetric(metric)
             .setPageToken(pageToken);
     if (pageSize != null) {

@@ -7,7 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
@@ -113,7 +113,7 @@ public final class LogCommand implements Callable<Integer> {
     ReadLogRequest.Builder request =
         ReadLogRequest.newBuilder()
             .setLimit(limit == null ? 0 : limit)
-            .setNamespace(namespace == null ? "" : NameChecks.checked("--namespace", namespace))
+            .setNamespace(namespace == null ? "" : NameArguments.checked("--namespace", namespace))
             .setCounted(counted);
     if (from != null) {
       request.setFrom(place(from));

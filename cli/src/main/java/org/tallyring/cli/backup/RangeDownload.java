@@ -76,7 +76,7 @@ final class RangeDownload {
 
   private void appendState(ByteString chunk) throws IOException {
     if (buffer.isEmpty() && stored.isEmpty()) {
-      RangeState first = RangeState.parse(chunk);
+      SavedRange first = SavedRange.parse(chunk);
       absoluteSum = first.head().getAbsoluteSum();
       append(first.withoutTotals());
     } else {

@@ -125,7 +125,7 @@ final class StoredBackup {
         ByteString state =
             ByteString.copyFrom(
                 Lists.transform(chunksOf(range, small), UnsafeByteOperations::unsafeWrap));
-        RangeState parsed = state.isEmpty() ? null : RangeState.parse(state);
+        SavedRange parsed = state.isEmpty() ? null : SavedRange.parse(state);
         if (parsed != null && !Feature.EVICTION.isIn(parsed.head().getFormat())) {
           return Optional.empty();
         }

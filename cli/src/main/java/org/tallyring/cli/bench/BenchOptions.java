@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.load.CallStyle;
 import org.tallyring.load.Destination;
@@ -171,12 +171,12 @@ final class BenchOptions {
   private boolean verify;
 
   String namespace() {
-    return NameChecks.checked("--namespace", namespace);
+    return NameArguments.checked("--namespace", namespace);
   }
 
   /** The metrics that the workload increments. */
   List<String> metrics() {
-    metrics.forEach(metric -> NameChecks.checked("--metrics", metric));
+    metrics.forEach(metric -> NameArguments.checked("--metrics", metric));
     return metrics;
   }
 

@@ -2,7 +2,7 @@ package org.tallyring.cli.cluster;
 
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Console;
@@ -57,7 +57,7 @@ public final class BookieRemoveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Duration limit = DurationText.parse("--timeout", timeout);
+    Duration limit = DurationOption.parse("--timeout", timeout);
     try (ServerConnection connection = server.connection()) {
       Replication replication = new Replication(console, connection, limit);
       if (noWait) {

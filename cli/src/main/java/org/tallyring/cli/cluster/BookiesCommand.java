@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -49,7 +49,7 @@ public final class BookiesCommand extends AdminCommand {
   @Override
   public void run() {
     if (wait != null) {
-      Duration limit = DurationText.parse("--wait", wait);
+      Duration limit = DurationOption.parse("--wait", wait);
       try (ServerConnection connection = server.connection()) {
         new Replication(console, connection, limit).awaitReplicas();
       }

@@ -1,7 +1,7 @@
 package org.tallyring.cli.cluster;
 
 import java.util.concurrent.Callable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Console;
@@ -56,7 +56,7 @@ public final class DrainCommand implements Callable<Integer> {
   public Integer call() {
     try (ServerConnection connection = server.connection()) {
       RangeMoves moves =
-          new RangeMoves(console, connection, DurationText.parse("--timeout", timeout));
+          new RangeMoves(console, connection, DurationOption.parse("--timeout", timeout));
       int left =
           connection
               .admin(

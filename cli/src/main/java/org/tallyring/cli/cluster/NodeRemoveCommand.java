@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.NodeFile;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Console;
@@ -52,7 +52,7 @@ public final class NodeRemoveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Duration limit = DurationText.parse("--timeout", timeout);
+    Duration limit = DurationOption.parse("--timeout", timeout);
     NodeFile node = NodeFile.read(file);
     if (node.address().equals(server.address())) {
       throw CliException.usage("--server", server.address(), "a node other than " + node.id());

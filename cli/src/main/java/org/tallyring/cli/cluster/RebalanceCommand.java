@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Console;
@@ -78,7 +78,7 @@ public final class RebalanceCommand implements Callable<Integer> {
   public Integer call() {
     try (ServerConnection connection = server.connection()) {
       RangeMoves moves =
-          new RangeMoves(console, connection, DurationText.parse("--timeout", timeout));
+          new RangeMoves(console, connection, DurationOption.parse("--timeout", timeout));
       if (only.history) {
         printDecisions(rebalance(connection, true).getDecisionsList());
       } else if (only.dryRun) {

@@ -133,11 +133,11 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
   static Setting<Duration> duration(String key, Duration defaultValue, Duration min) {
     return new Setting<>(
         key,
-        DurationText.format(defaultValue),
+        DurationOption.format(defaultValue),
         (name, value) -> {
-          Duration duration = DurationText.parse(name, value);
+          Duration duration = DurationOption.parse(name, value);
           if (duration.compareTo(min) < 0) {
-            throw CliException.usage(name, value, "at least " + DurationText.format(min));
+            throw CliException.usage(name, value, "at least " + DurationOption.format(min));
           }
           return duration;
         });

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.export.archive.ArchiveExport;
 import picocli.CommandLine.Option;
@@ -39,8 +39,8 @@ final class ArchiveOptions {
     if (interval != null && !follow) {
       throw CliException.usage("--interval needs --follow");
     }
-    Duration retention = DurationText.parse("--retain", retain);
-    Duration pause = DurationText.parse("--interval", Objects.requireNonNullElse(interval, "5m"));
+    Duration retention = DurationOption.parse("--retain", retain);
+    Duration pause = DurationOption.parse("--interval", Objects.requireNonNullElse(interval, "5m"));
     if (pause.toSeconds() < 1) {
       throw CliException.usage("--interval", String.valueOf(interval), "at least 1s");
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EndpointOption;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
@@ -23,11 +23,11 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.export.CsvFormat;
 import org.tallyring.export.DirectoryTarget;
 import org.tallyring.export.ExportRun;
+import org.tallyring.export.ExportTarget;
 import org.tallyring.export.JsonLinesFormat;
 import org.tallyring.export.ParquetFormat;
 import org.tallyring.export.PostgresTarget;
 import org.tallyring.export.Scope;
-import org.tallyring.export.Target;
 import org.tallyring.export.archive.ArchiveExport;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.Filter;
@@ -214,7 +214,7 @@ public final class ExportCommand implements Callable<Integer> {
       throw CliException.usage("--format", "none", "csv, jsonl, parquet or postgres; or --events");
     }
     Scope scope = scope();
-    Target.Opener opener = opener(format, scope);
+    ExportTarget.Opener opener = opener(format, scope);
     try (ExportPrinter printer =
         new ExportPrinter(console, output.format(), start != null || end != null)) {
       ExportRun run = new ExportRun(server::connection, scope, opener, printer);
@@ -298,8 +298,8 @@ public final class ExportCommand implements Callable<Integer> {
     if (passwordFile != null && format != Format.POSTGRES) {
       throw CliException.usage("--password-file needs --format postgres");
     }
-    metrics.forEach(metric -> NameChecks.checked("--metric", metric));
-    by.forEach(label -> NameChecks.checked("--by", label));
+    metrics.forEach(metric -> NameArguments.checked("--metric", metric));
+    by.forEach(label -> NameArguments.checked("--by", label));
     long startMillis =
         start == null ? WindowLevel.MIN_TIME_MILLIS : TimeOption.millis("--start", start);
     long endMillis = end == null ? WindowLevel.MAX_TIME_MILLIS : TimeOption.millis("--end", end);
@@ -332,7 +332,7 @@ public final class ExportCommand implements Callable<Integer> {
     return filters;
   }
 
-  private Target.Opener opener(Format format, Scope scope) {
+  private ExportTarget.Opener opener(Format format, Scope scope) {
     String rows =
         scope.describeRows(
             (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : ""));

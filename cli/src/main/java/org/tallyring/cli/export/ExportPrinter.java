@@ -9,8 +9,8 @@ import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.export.ExportListener;
+import org.tallyring.export.ExportedSeries;
 import org.tallyring.export.MetricWindow;
-import org.tallyring.export.Series;
 
 /** Prints the progress and the summary of an export. */
 final class ExportPrinter implements ExportListener, AutoCloseable {
@@ -114,18 +114,18 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   }
 
   @Override
-  public void caughtUp(List<Series> all) {
+  public void caughtUp(List<ExportedSeries> all) {
     if (!caughtUp) {
       print(all);
       caughtUp = true;
     }
   }
 
-  void print(List<Series> all) {
+  void print(List<ExportedSeries> all) {
     progress.close();
     Listing listing =
         new Listing("exported", "metric", "window", "start", "end", "windows", "written", "keys");
-    for (Series series : all) {
+    for (ExportedSeries series : all) {
       listing.add(
           series.first().metric(),
           series.first().kind(),

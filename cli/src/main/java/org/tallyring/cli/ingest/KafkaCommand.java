@@ -37,7 +37,7 @@ import org.tallyring.kafka.TopicReader;
 import org.tallyring.kafka.TopicSettings;
 import org.tallyring.kafka.TopicStart;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.shardserver.server.Health;
 import org.tallyring.shardserver.server.MetricsServer;
@@ -143,7 +143,7 @@ public final class KafkaCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Columns mapping = columns.columns(metric);
+    InputColumns mapping = columns.columns(metric);
     ReplayPlan plan =
         ReplayPlan.of(mapping, timeFormat, ZoneOffset.UTC, metric, created.parse(mapping, metric));
     TopicSettings settings = topicSettings(plan);
@@ -255,7 +255,7 @@ public final class KafkaCommand implements Callable<Integer> {
   private List<Increment> read(
       ConsumerRecord<byte[], byte[]> message,
       Map<String, String> state,
-      Columns mapping,
+      InputColumns mapping,
       @Nullable AvroRecords avro,
       MessageReader messages,
       Rejections rejections) {

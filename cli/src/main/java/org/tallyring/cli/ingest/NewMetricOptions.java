@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.NewMetrics;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -50,7 +50,7 @@ final class NewMetricOptions {
    *
    * @param mapping names the metrics that an option can refer to, together with {@code metric}
    */
-  NewMetrics parse(Columns mapping, @Nullable String metric) {
+  NewMetrics parse(InputColumns mapping, @Nullable String metric) {
     Predicate<String> isMapped =
         name ->
             mapping.metric() != null

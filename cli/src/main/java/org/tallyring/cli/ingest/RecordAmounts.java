@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.Amounts;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.recording.QuotaText;
@@ -95,7 +95,7 @@ final class RecordAmounts {
               increment
                   .setDelta(0)
                   .putAmounts(
-                      NameChecks.checked("--amount", metric),
+                      NameArguments.checked("--amount", metric),
                       Decimals.amount(Amounts.number("--amount", amount))));
     } else if (limited) {
       try {

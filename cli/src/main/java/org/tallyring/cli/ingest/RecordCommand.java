@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.MetricOption;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
@@ -122,11 +122,11 @@ public final class RecordCommand implements Callable<Integer> {
       throw CliException.usage("--returning", returning, "count");
     }
     Increment.Builder increment =
-        Increment.newBuilder().setKey(ByteString.copyFrom(NameChecks.key(key)));
+        Increment.newBuilder().setKey(ByteString.copyFrom(NameArguments.key(key)));
     amounts.addTo(increment);
     increment.putAllLabels(labels);
     if (user != null) {
-      increment.setUser(ByteString.copyFrom(NameChecks.user(user)));
+      increment.setUser(ByteString.copyFrom(NameArguments.user(user)));
     }
     if (time != null) {
       try {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingOptions;
 import picocli.CommandLine.Option;
 
@@ -131,7 +131,7 @@ final class ReplayColumns {
    *
    * @param metric the value of {@code --metric}
    */
-  Columns columns(@Nullable String metric) {
+  InputColumns columns(@Nullable String metric) {
     Map<String, List<String>> values =
         new HashMap<>(Map.of("time", times, "label", labels, "amount", amounts, "where", where));
     BiConsumer<String, @Nullable String> single =

@@ -14,7 +14,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.NamespaceOption;
@@ -146,9 +146,9 @@ public final class ReplayCommand implements Callable<Integer> {
   @Override
   public Integer call() {
 
-    Duration limit = DurationText.parse("--deadline", deadline);
+    Duration limit = DurationOption.parse("--deadline", deadline);
     if (limit.isZero()) {
-      throw CliException.usage("--deadline", deadline, DurationText.RULE);
+      throw CliException.usage("--deadline", deadline, DurationOption.RULE);
     }
     String namespaceName = namespace.name();
 

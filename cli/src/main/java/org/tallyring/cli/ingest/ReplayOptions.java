@@ -11,7 +11,7 @@ import org.tallyring.files.ReplayFormat;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.TotalRowPolicy;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowOptions;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -123,7 +123,7 @@ final class ReplayOptions {
     if (metric != null && columns.hasMetric()) {
       throw CliException.usage("--metric cannot be used with --metric-column");
     }
-    Columns mapping = columns.columns(metric);
+    InputColumns mapping = columns.columns(metric);
     RowOptions rowOptions = rows.options(mapping.rows().where());
     if (format == ReplayFormat.ITEMS) {
       rejectForFormat(mapping.given().stream().map(ColumnRef::option).findFirst().orElse(null));

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.OriginText;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.security.SecurityDirectory;
@@ -251,7 +251,7 @@ final class InitClusterCommand implements Callable<Integer> {
       shardSettings.put("cluster.replicas", replicas);
     }
     if (journalRetention != null) {
-      DurationText.parse("--journal-retention", journalRetention);
+      DurationOption.parse("--journal-retention", journalRetention);
       shardSettings.put("journal.retention", journalRetention);
     }
     if (sites != null) {

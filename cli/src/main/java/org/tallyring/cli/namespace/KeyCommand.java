@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -79,9 +79,9 @@ public final class KeyCommand {
       }
       DeleteKeysRequest.Builder request =
           DeleteKeysRequest.newBuilder().setNamespace(namespace.name());
-      keys.forEach(key -> request.addKeys(ByteString.copyFrom(NameChecks.key(key))));
+      keys.forEach(key -> request.addKeys(ByteString.copyFrom(NameArguments.key(key))));
       if (prefix != null) {
-        request.setPrefix(ByteString.copyFrom(NameChecks.key(prefix)));
+        request.setPrefix(ByteString.copyFrom(NameArguments.key(prefix)));
       }
       confirmation.require(
           console,

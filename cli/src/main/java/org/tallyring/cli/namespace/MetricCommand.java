@@ -2,7 +2,7 @@ package org.tallyring.cli.namespace;
 
 import java.util.List;
 import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -73,7 +73,7 @@ public final class MetricCommand {
 
     @Override
     public void run() {
-      MetricDefinition metric = MetricFields.parse(NameChecks.checked("name", name), fields);
+      MetricDefinition metric = MetricFields.parse(NameArguments.checked("name", name), fields);
       CreateMetricRequest request =
           CreateMetricRequest.newBuilder().setNamespace(namespace.name()).setMetric(metric).build();
       NamespaceCommand.print(
@@ -111,7 +111,7 @@ public final class MetricCommand {
       SwapMetricRequest request =
           SwapMetricRequest.newBuilder()
               .setNamespace(namespace.name())
-              .setMetric(MetricFields.parseSwap(NameChecks.checked("name", name), fields))
+              .setMetric(MetricFields.parseSwap(NameArguments.checked("name", name), fields))
               .build();
       NamespaceCommand.print(
           console, output, List.of(callAdmin(stub -> stub.swapMetric(request)).getNamespace()));
@@ -154,7 +154,7 @@ public final class MetricCommand {
 
     @Override
     public void run() {
-      NameChecks.checked("name", name);
+      NameArguments.checked("name", name);
       GetMetricStatsResponse stats = stats(this, namespace.name());
       List<MetricStats> found =
           stats.getMetricsList().stream()

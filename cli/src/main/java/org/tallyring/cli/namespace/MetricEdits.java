@@ -3,7 +3,7 @@ package org.tallyring.cli.namespace;
 import java.util.List;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -43,8 +43,8 @@ final class MetricEdits {
       AddLabelRequest request =
           AddLabelRequest.newBuilder()
               .setNamespace(namespace.name())
-              .setMetric(NameChecks.checked("metric", metric))
-              .setLabel(NameChecks.checked("label", label))
+              .setMetric(NameArguments.checked("metric", metric))
+              .setLabel(NameArguments.checked("label", label))
               .build();
       NamespaceCommand.print(
           console, output, List.of(callAdmin(stub -> stub.addLabel(request)).getNamespace()));
@@ -69,7 +69,7 @@ final class MetricEdits {
 
     @Override
     public void run() {
-      NameChecks.checked("name", metric);
+      NameArguments.checked("name", metric);
       if (confirmation.isDryRun()) {
         console.note("dry run. " + loss());
       }

@@ -10,7 +10,7 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
@@ -208,10 +208,10 @@ public final class NamespaceCommand {
     @Override
     public void run() {
       NamespaceDefinition.Builder definition =
-          NamespaceDefinition.newBuilder().setName(NameChecks.checked("name", name));
+          NamespaceDefinition.newBuilder().setName(NameArguments.checked("name", name));
       for (String metric : metrics) {
         definition.addMetrics(
-            MetricDefinition.newBuilder().setName(NameChecks.checked("--metrics", metric)));
+            MetricDefinition.newBuilder().setName(NameArguments.checked("--metrics", metric)));
       }
       if (timeZone != null) {
         definition.setTimeZone(TimeZone.newBuilder().setName(timeZone));
@@ -257,7 +257,7 @@ public final class NamespaceCommand {
     public void run() {
       SetNamespaceLimitsRequest request =
           SetNamespaceLimitsRequest.newBuilder()
-              .setNamespace(NameChecks.checked("name", name))
+              .setNamespace(NameArguments.checked("name", name))
               .setLimits(limits.limits())
               .addAllRemoved(limits.removed())
               .build();
@@ -342,7 +342,7 @@ public final class NamespaceCommand {
     @Override
     public void run() {
       GetNamespaceRequest request =
-          GetNamespaceRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
+          GetNamespaceRequest.newBuilder().setName(NameArguments.checked("name", name)).build();
       show(this, output, callAdmin(stub -> stub.getNamespace(request)).getNamespace());
     }
   }
@@ -363,7 +363,7 @@ public final class NamespaceCommand {
     @Override
     public void run() {
       DeleteNamespaceRequest request =
-          DeleteNamespaceRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
+          DeleteNamespaceRequest.newBuilder().setName(NameArguments.checked("name", name)).build();
       if (name.equals(Namespaces.DEFAULT)) {
         throw CliException.usage("name", name, "a namespace other than default");
       }

@@ -24,7 +24,7 @@ public final class MetricOption {
    */
   public String name(ServerConnection connection, String namespace) {
     if (metric != null) {
-      return NameChecks.checked("--metric", metric);
+      return NameArguments.checked("--metric", metric);
     }
     NamespaceDefinition definition =
         connection

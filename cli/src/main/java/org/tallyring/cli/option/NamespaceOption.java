@@ -18,6 +18,6 @@ public final class NamespaceOption {
    * @throws org.tallyring.console.failure.CliException if it is invalid
    */
   public String name() {
-    return NameChecks.checked("--namespace", namespace);
+    return NameArguments.checked("--namespace", namespace);
   }
 }

@@ -2,7 +2,7 @@ package org.tallyring.cli.option;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
@@ -23,9 +23,9 @@ public final class ServerOption extends ServerAddressOption {
     if (timeout == null) {
       return Timeouts.DEFAULT;
     }
-    Duration limit = DurationText.parse("--timeout", timeout);
+    Duration limit = DurationOption.parse("--timeout", timeout);
     if (limit.isZero()) {
-      throw CliException.usage("--timeout", timeout, DurationText.RULE);
+      throw CliException.usage("--timeout", timeout, DurationOption.RULE);
     }
     return Timeouts.of(limit);
   }

@@ -1,7 +1,7 @@
 package org.tallyring.cli.option;
 
 import java.time.Duration;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.topology.window.TimeSelection;
 
@@ -15,7 +15,7 @@ public final class WindowOptions {
    * @throws CliException if it is not a valid span length
    */
   public static Duration span(String last) {
-    Duration length = DurationText.parse("--last", last);
+    Duration length = DurationOption.parse("--last", last);
     if (!TimeSelection.isSpan(length)) {
       throw CliException.usage("--last", last, TimeSelection.SPAN_RULE);
     }

@@ -2,7 +2,7 @@ package org.tallyring.cli.query;
 
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.output.Console;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
@@ -37,6 +37,6 @@ public final class AnomaliesCommand extends QueryCommand {
   @Override
   QueryRequest.Builder request() {
     QueryRequest.Builder request = super.request();
-    return key == null ? request : request.addKeys(ByteString.copyFrom(NameChecks.key(key)));
+    return key == null ? request : request.addKeys(ByteString.copyFrom(NameArguments.key(key)));
   }
 }

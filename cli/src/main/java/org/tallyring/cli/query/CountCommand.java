@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
@@ -81,7 +81,7 @@ public final class CountCommand extends QueryCommand {
     if ((from == null) == keys.isEmpty()) {
       throw CliException.usage("keys: give them as KEY..., or in a file with --from FILE");
     }
-    keys.forEach(NameChecks::key);
+    keys.forEach(NameArguments::key);
     QueryRequest.Builder request = options.parse(options.values(), ANY_KEY);
     file = from == null ? null : InputFile.of(from, console.in());
     return request;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.Stack;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
@@ -81,12 +81,12 @@ final class QueryOptions {
   QueryRequest.Builder parse(Map<String, List<String>> values, ByteString key) {
     try {
       QueryRequest.Builder request = form.parse(values, key);
-      request.getIncludeList().forEach(metric -> NameChecks.checked("--include", metric));
-      request.getFunnelList().forEach(metric -> NameChecks.checked("steps", metric));
+      request.getIncludeList().forEach(metric -> NameArguments.checked("--include", metric));
+      request.getFunnelList().forEach(metric -> NameArguments.checked("steps", metric));
       // The server rejects other unknown labels, and lists those that exist.
       request.getByList().stream()
           .filter(String::isEmpty)
-          .forEach(by -> NameChecks.checked("--by", by));
+          .forEach(by -> NameArguments.checked("--by", by));
       return request;
     } catch (StatusRuntimeException invalid) {
       String message = String.valueOf(invalid.getStatus().getDescription());

@@ -1,7 +1,7 @@
 package org.tallyring.cli.query;
 
 import com.google.protobuf.ByteString;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.output.Console;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
@@ -34,6 +34,6 @@ public final class RankCommand extends QueryCommand {
 
   @Override
   QueryRequest.Builder request() {
-    return options.parse(options.values(), ByteString.copyFrom(NameChecks.key(key)));
+    return options.parse(options.values(), ByteString.copyFrom(NameArguments.key(key)));
   }
 }

@@ -3,7 +3,7 @@ package org.tallyring.cli.query;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
@@ -53,7 +53,7 @@ public final class SeriesCommand extends QueryCommand {
     QueryRequest.Builder request =
         options.parse(
             options.values(),
-            key == null ? ByteString.EMPTY : ByteString.copyFrom(NameChecks.key(key)));
+            key == null ? ByteString.EMPTY : ByteString.copyFrom(NameArguments.key(key)));
     DirectLookups.series(request.build()).ifPresent(SeriesCommand::checkPeriod);
     return request;
   }

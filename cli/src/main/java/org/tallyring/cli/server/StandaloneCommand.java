@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.OriginText;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -136,7 +136,7 @@ public final class StandaloneCommand implements Callable<Integer> {
             ClusterSize.shards(shards),
             ranges == null ? null : ClusterSize.ranges(ranges),
             port,
-            DurationText.parse("--journal-retention", journalRetention),
+            DurationOption.parse("--journal-retention", journalRetention),
             reserveBytes,
             OriginText.parse("--sites", sites),
             maxExportedMetrics,

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.SnapshotReference;
 import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -42,7 +42,7 @@ public final class SnapshotCommand {
 
   /** Validates {@code NAME} or {@code NAMESPACE:NAME}. */
   private static String reference(String text) {
-    NameChecks.checked("name", SnapshotReference.parse(text).name());
+    NameArguments.checked("name", SnapshotReference.parse(text).name());
     return text;
   }
 
@@ -92,7 +92,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      String checked = NameChecks.checked("name", name);
+      String checked = NameArguments.checked("name", name);
       print(
           console,
           output,
@@ -191,7 +191,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      String into = namespace == null ? "" : NameChecks.checked("--namespace", namespace);
+      String into = namespace == null ? "" : NameArguments.checked("--namespace", namespace);
       SnapshotClient snapshots = new SnapshotClient(console, connection());
       if (NameRules.violation("name", SnapshotReference.parse(source).name()) == null) {
         print(snapshots.restore(source, into));

@@ -134,10 +134,10 @@ final class ConfigFileTest {
   @ParameterizedTest
   @CsvSource({"0s, 0s", "1500ms, 1500ms", "60s, 1m", "90s, 90s", "3600s, 1h", "48h, 2d"})
   void durationsRoundTripInTheirShortestForm(String text, String shortest) {
-    Duration span = DurationText.parse("span", text);
+    Duration span = DurationOption.parse("span", text);
 
-    assertThat(DurationText.format(span)).isEqualTo(shortest);
-    assertThat(DurationText.parse("span", shortest)).isEqualTo(span);
+    assertThat(DurationOption.format(span)).isEqualTo(shortest);
+    assertThat(DurationOption.parse("span", shortest)).isEqualTo(span);
   }
 
   @ParameterizedTest

@@ -54,7 +54,7 @@ final class Columns {
   private boolean returnsCounts;
 
   /** Null until a row has labels. */
-  private @Nullable LabelColumn labels;
+  private @Nullable LabelEncoder labels;
 
   /** The source positions of the rows; null if they are not from a source. */
   private @Nullable SourceColumn locations;
@@ -238,9 +238,9 @@ final class Columns {
 
   /** Sets the labels of the last row. */
   void setLabels(Labels labelSet) {
-    LabelColumn column = labels;
+    LabelEncoder column = labels;
     if (column == null && !labelSet.isEmpty()) {
-      column = new LabelColumn();
+      column = new LabelEncoder();
       labels = column;
     }
     if (column != null) {
@@ -372,7 +372,7 @@ final class Columns {
   }
 
   private void writeLabels(
-      WireFields batch, LabelColumn column, @Nullable LabelDictionary dictionary)
+      WireFields batch, LabelEncoder column, @Nullable LabelDictionary dictionary)
       throws IOException {
     if (dictionary == null) {
       column.writeSets(batch);

@@ -9,13 +9,13 @@ final class CountedWindows {
 
   private static final int WINDOWS_PER_QUERY = 500;
 
-  private final Rankings rankings;
+  private final ExportedRankings rankings;
   private final BucketWidth boundaries;
   private final long firstStart;
   private long loadedFrom = Long.MAX_VALUE;
   private Set<Long> starts = Set.of();
 
-  CountedWindows(Rankings rankings, BucketWidth boundaries, long firstStart) {
+  CountedWindows(ExportedRankings rankings, BucketWidth boundaries, long firstStart) {
     this.rankings = rankings;
     this.boundaries = boundaries;
     this.firstStart = firstStart;

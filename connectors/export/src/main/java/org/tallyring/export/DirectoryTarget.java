@@ -21,7 +21,7 @@ import org.tallyring.topology.window.Calendar;
  * file is replaced atomically, so readers see only complete revisions. After a crash, files that
  * are not yet in the manifest are rewritten.
  */
-public final class DirectoryTarget implements Target {
+public final class DirectoryTarget implements ExportTarget {
 
   private final ObjectStore store;
   private final String namespace;

@@ -41,14 +41,14 @@ final class Export {
   /** The attempts to write a window whose page cursor expires. */
   private static final int MAX_ATTEMPTS = 5;
 
-  private final Rankings rankings;
-  private final Target target;
+  private final ExportedRankings rankings;
+  private final ExportTarget target;
   private final Scope scope;
   private final NamespaceDefinition definition;
   private final ExportListener listener;
   private final BooleanSupplier stopped;
   private final BucketWidth boundaries;
-  private final List<Series> allSeries = new ArrayList<>();
+  private final List<ExportedSeries> allSeries = new ArrayList<>();
 
   /**
    * Creates an export of one namespace.
@@ -56,8 +56,8 @@ final class Export {
    * @param stopped polled between windows
    */
   Export(
-      Rankings rankings,
-      Target target,
+      ExportedRankings rankings,
+      ExportTarget target,
       Scope scope,
       NamespaceDefinition definition,
       ExportListener listener,
@@ -72,7 +72,7 @@ final class Export {
   }
 
   /** Writes the missing and outdated windows among those that are final now. */
-  List<Series> writeAll() {
+  List<ExportedSeries> writeAll() {
     for (MetricDefinition metric : definition.getMetricsList()) {
       if (scope.hasMetric(metric.getName()) && metric.hasSlidingWindow()) {
         listener.skippedSlidingMetric(metric.getName());
@@ -84,8 +84,8 @@ final class Export {
     }
     long total = allSeries.stream().mapToLong(series -> series.missing().size()).sum();
     long done = 0;
-    for (Series series : allSeries) {
-      for (Series.MissingWindow missingWindow : series.missing()) {
+    for (ExportedSeries series : allSeries) {
+      for (ExportedSeries.MissingWindow missingWindow : series.missing()) {
         if (stopped.getAsBoolean()) {
           return allSeries;
         }
@@ -101,7 +101,7 @@ final class Export {
    * Writes windows as they become final or are corrected. Returns when stopped, or when a full
    * rescan is needed.
    */
-  void follow(Corrections corrections) {
+  void follow(CorrectionWatch corrections) {
     while (!stopped.getAsBoolean()) {
       @Nullable MetricWindow reported = corrections.next();
       @Nullable MetricWindow corrected =
@@ -109,9 +109,9 @@ final class Export {
       if (corrections.isRescanNeeded()) {
         return;
       }
-      for (Series series : allSeries) {
+      for (ExportedSeries series : allSeries) {
         if (corrected != null && series.has(corrected) && scope.contains(corrected)) {
-          write(series, new Series.MissingWindow(corrected, 0));
+          write(series, new ExportedSeries.MissingWindow(corrected, 0));
         }
         if (isNextDue(series.last())) {
           extend(series);
@@ -121,7 +121,7 @@ final class Export {
   }
 
   /** Writes the windows that became final after the last one of the series. */
-  private void extend(Series series) {
+  private void extend(ExportedSeries series) {
     MetricWindow before = series.last();
     GetTopKResponse latest = awaitSettled(before.metric(), before.level());
     MetricWindow last = window(before, latest);
@@ -154,7 +154,7 @@ final class Export {
             Math.max(WindowLevel.MIN_TIME_MILLIS, boundaries.start(level, scope.startMillis()))),
         last);
     if (latest != null) {
-      Series series = new Series(last);
+      ExportedSeries series = new ExportedSeries(last);
       findMissing(series, latest, scope.startMillis());
       allSeries.add(series);
     }
@@ -195,7 +195,7 @@ final class Export {
   }
 
   /** Collects the windows to write, from the latest back to the one that contains {@code from}. */
-  private void findMissing(Series series, GetTopKResponse latest, long from) {
+  private void findMissing(ExportedSeries series, GetTopKResponse latest, long from) {
     Set<MetricWindow> visited = new HashSet<>();
     MetricWindow window = series.last();
     @Nullable GetTopKResponse response = latest;
@@ -215,7 +215,7 @@ final class Export {
               ? !isEmpty || window.equals(series.last())
               : storedRevision != revision;
       if (isMissing) {
-        series.missing().add(new Series.MissingWindow(window, revision));
+        series.missing().add(new ExportedSeries.MissingWindow(window, revision));
       }
       visited.add(window);
       listener.probed();
@@ -228,7 +228,7 @@ final class Export {
           && counted.contains(window)) {
         // A new window is written whatever its revision is, so it needs no probe.
         series.countNonEmpty(window);
-        series.missing().add(new Series.MissingWindow(window, 0));
+        series.missing().add(new ExportedSeries.MissingWindow(window, 0));
         window = window.at(boundaries.start(window.level(), window.startMillis() - 1));
       }
       if (window.startMillis() >= firstStart) {
@@ -243,8 +243,8 @@ final class Export {
             window.at(Math.min(firstStart, series.last().startMillis())), true, series.last(), true)
         .forEach(
             (stored, revision) -> {
-              if (revision == Target.OUTDATED && !visited.contains(stored)) {
-                series.missing().add(new Series.MissingWindow(stored, 0));
+              if (revision == ExportTarget.OUTDATED && !visited.contains(stored)) {
+                series.missing().add(new ExportedSeries.MissingWindow(stored, 0));
               }
             });
     Collections.sort(series.missing());
@@ -255,7 +255,7 @@ final class Export {
       return !(scope.by().isEmpty() && scope.where().isEmpty())
           && !firstPage(window).rows().isEmpty();
     } catch (ConnectorException failure) {
-      if (Rankings.isWindowExpired(failure)) {
+      if (ExportedRankings.isWindowExpired(failure)) {
         return false;
       }
       throw failure;
@@ -263,13 +263,13 @@ final class Export {
   }
 
   /** Writes a window, restarting from the first page if the cursor expires. */
-  private void write(Series series, Series.MissingWindow missingWindow) {
+  private void write(ExportedSeries series, ExportedSeries.MissingWindow missingWindow) {
     for (int attempt = 1; ; attempt++) {
       try {
         writeOnce(series, missingWindow);
         return;
       } catch (ConnectorException failure) {
-        if (Rankings.isWindowExpired(failure)) {
+        if (ExportedRankings.isWindowExpired(failure)) {
           // The window has just expired. The target keeps its existing rows.
           return;
         }
@@ -281,9 +281,9 @@ final class Export {
     }
   }
 
-  private void writeOnce(Series series, Series.MissingWindow missingWindow) {
+  private void writeOnce(ExportedSeries series, ExportedSeries.MissingWindow missingWindow) {
     MetricWindow window = missingWindow.window();
-    Rankings.Page page = firstPage(window);
+    ExportedRankings.Page page = firstPage(window);
     for (int i = 0;
         i < MAX_VIEW_POLLS && page.label().getRevision() < missingWindow.revision();
         i++) {
@@ -295,7 +295,7 @@ final class Export {
     if (storedRevision != null && storedRevision == revision) {
       return;
     }
-    try (Target.Writing writing = target.begin(window, revision, page.label().getScale())) {
+    try (ExportTarget.Writing writing = target.begin(window, revision, page.label().getScale())) {
       if (writing == null) {
         return;
       }
@@ -314,12 +314,12 @@ final class Export {
   /**
    * A correction that arrives meanwhile raises the revision, so the next run rewrites the window.
    */
-  private long writeGroups(MetricWindow window, Target.Writing writing) {
+  private long writeGroups(MetricWindow window, ExportTarget.Writing writing) {
     long rows = 0;
-    for (Rankings.Group group : rankings.groups(window, scope.by())) {
-      Rankings.Page first =
+    for (ExportedRankings.Group group : rankings.groups(window, scope.by())) {
+      ExportedRankings.Page first =
           group.first().size() >= Math.min(group.keys(), scope.top())
-              ? new Rankings.Page(AnswerLabel.getDefaultInstance(), group.first(), "")
+              ? new ExportedRankings.Page(AnswerLabel.getDefaultInstance(), group.first(), "")
               : rankings.page(window, group.labels(), "");
       rows += writePages(window, group.labels(), first, writing);
     }
@@ -329,10 +329,10 @@ final class Export {
   private long writePages(
       MetricWindow window,
       Map<String, String> labels,
-      Rankings.Page first,
-      Target.Writing writing) {
+      ExportedRankings.Page first,
+      ExportTarget.Writing writing) {
     long rows = 0;
-    for (Rankings.Page page = first; ; page = rankings.page(window, labels, page.next())) {
+    for (ExportedRankings.Page page = first; ; page = rankings.page(window, labels, page.next())) {
       List<RankedRow> pageRows = page.rows().stream().limit(scope.top() - rows).toList();
       writing.write(pageRows, labels);
       rows += pageRows.size();
@@ -342,7 +342,7 @@ final class Export {
     }
   }
 
-  private Rankings.Page firstPage(MetricWindow window) {
+  private ExportedRankings.Page firstPage(MetricWindow window) {
     if (!scope.by().isEmpty()) {
       return rankings.topKeysOfGroups(window, scope.by());
     }

@@ -29,5 +29,5 @@ public interface ExportListener {
   void waiting(ConnectorException cause);
 
   /** Reports that all windows that were final at the start are written. */
-  void caughtUp(List<Series> all);
+  void caughtUp(List<ExportedSeries> all);
 }

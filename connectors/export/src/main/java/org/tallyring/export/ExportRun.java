@@ -28,7 +28,7 @@ public final class ExportRun {
 
   private final Supplier<ServerConnection> connections;
   private final Scope scope;
-  private final Target.Opener opener;
+  private final ExportTarget.Opener opener;
   private final ExportListener listener;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private long completedScans;
@@ -36,7 +36,7 @@ public final class ExportRun {
   public ExportRun(
       Supplier<ServerConnection> connections,
       Scope scope,
-      Target.Opener opener,
+      ExportTarget.Opener opener,
       ExportListener listener) {
     this.connections = connections;
     this.scope = scope;
@@ -49,7 +49,7 @@ public final class ExportRun {
    *
    * @return the exported series, one per metric and window level
    */
-  public List<Series> once() {
+  public List<ExportedSeries> once() {
     try (ServerConnection connection = connections.get()) {
       return run(rankings(connection, RETRY_TIMEOUT), null);
     }
@@ -58,8 +58,8 @@ public final class ExportRun {
   /** Writes the missing and outdated windows, then new and corrected ones until {@link #stop}. */
   public void follow() {
     try (ServerConnection connection = connections.get();
-        Corrections corrections = new Corrections(connections.get(), scope.namespace())) {
-      Rankings rankings = rankings(connection, FOLLOW_RETRY_TIMEOUT);
+        CorrectionWatch corrections = new CorrectionWatch(connections.get(), scope.namespace())) {
+      ExportedRankings rankings = rankings(connection, FOLLOW_RETRY_TIMEOUT);
       while (!isStopped()) {
         followUntilRescan(rankings, corrections);
       }
@@ -70,7 +70,7 @@ public final class ExportRun {
    * After a failure of S3, the next scan locks and reads it again, because another export may have
    * run.
    */
-  private void followUntilRescan(Rankings rankings, Corrections corrections) {
+  private void followUntilRescan(ExportedRankings rankings, CorrectionWatch corrections) {
     long scansBefore = completedScans;
     try {
       run(rankings, corrections);
@@ -95,21 +95,22 @@ public final class ExportRun {
     stopped.countDown();
   }
 
-  private Rankings rankings(ServerConnection connection, Duration retryTimeout) {
-    return new Rankings(
+  private ExportedRankings rankings(ServerConnection connection, Duration retryTimeout) {
+    return new ExportedRankings(
         connection, scope.namespace(), scope.where(), retryTimeout, listener::waiting);
   }
 
-  private List<Series> run(Rankings rankings, @Nullable Corrections corrections) {
+  private List<ExportedSeries> run(
+      ExportedRankings rankings, @Nullable CorrectionWatch corrections) {
     NamespaceDefinition definition = rankings.definition();
     checkMetrics(definition);
     checkLabels(definition);
     if (corrections != null) {
       corrections.beginScan(definition.getRevision());
     }
-    try (Target target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
+    try (ExportTarget target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
       Export export = new Export(rankings, target, scope, definition, listener, this::isStopped);
-      List<Series> all = export.writeAll();
+      List<ExportedSeries> all = export.writeAll();
       if (corrections != null) {
         completedScans++;
         listener.caughtUp(all);

@@ -85,7 +85,7 @@ final class Manifest {
         .forEach(
             (name, revision) ->
                 manifest.revisions.put(
-                    MetricWindow.named(name, calendar), same ? revision : Target.OUTDATED));
+                    MetricWindow.named(name, calendar), same ? revision : ExportTarget.OUTDATED));
     return manifest;
   }
 

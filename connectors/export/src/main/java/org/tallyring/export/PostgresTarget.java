@@ -25,7 +25,7 @@ import org.tallyring.topology.window.WindowLevel;
  * Exports to two PostgreSQL tables: the counts, and the revision of each window. One transaction
  * per window updates both, so they are always consistent.
  */
-public final class PostgresTarget implements Target {
+public final class PostgresTarget implements ExportTarget {
 
   /** The SQLSTATE codes for a wrong password, an unauthorized user and a missing password. */
   private static final Set<String> AUTH_FAILURE_STATES = Set.of("28P01", "28000", "08004");

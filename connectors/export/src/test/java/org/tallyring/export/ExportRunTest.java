@@ -58,7 +58,7 @@ final class ExportRunTest {
     rankings.close();
   }
 
-  private Series export(long top, String... where) {
+  private ExportedSeries export(long top, String... where) {
     return run(top, where).once().get(0);
   }
 
@@ -94,7 +94,7 @@ final class ExportRunTest {
           }
 
           @Override
-          public void caughtUp(List<Series> all) {
+          public void caughtUp(List<ExportedSeries> all) {
             onCaughtUp.run();
           }
         };
@@ -112,7 +112,7 @@ final class ExportRunTest {
         rankings::connection, scope, target(scope.describeRows("top " + top)), listener);
   }
 
-  private Target.Opener target(String rows) {
+  private ExportTarget.Opener target(String rows) {
     return DirectoryTarget.at(this::store, new JsonLinesFormat(), "shop", rows);
   }
 
@@ -296,7 +296,7 @@ final class ExportRunTest {
   void rewritesTheFilesOfAKilledExport() throws IOException {
     rankings.count(1, 0, Map.of("a", 5L));
     MetricWindow window = new MetricWindow("clicks", WindowLevel.HOUR, FakeRankings.hour(1));
-    try (Target target = target("top " + Scope.ALL).open(1, Calendar.UTC)) {
+    try (ExportTarget target = target("top " + Scope.ALL).open(1, Calendar.UTC)) {
       // Simulate a crash: one file is complete but not in the manifest, and another is half
       // written.
       write(target, window, true);
@@ -314,8 +314,8 @@ final class ExportRunTest {
     assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=5")));
   }
 
-  private static void write(Target target, MetricWindow window, boolean finished) {
-    try (Target.Writing writing = Objects.requireNonNull(target.begin(window, 0, 0))) {
+  private static void write(ExportTarget target, MetricWindow window, boolean finished) {
+    try (ExportTarget.Writing writing = Objects.requireNonNull(target.begin(window, 0, 0))) {
       writing.write(List.of(RankedRow.newBuilder().setRank(1).setCount(3).build()), Map.of());
       if (finished) {
         writing.finish();
@@ -351,7 +351,7 @@ final class ExportRunTest {
         """);
 
     for (int run = 0; run < 2; run++) {
-      try (Target target =
+      try (ExportTarget target =
           DirectoryTarget.at(
                   () -> new DirectoryStore(exportDirectory),
                   new ParquetFormat(List.of(), notifications::add),
@@ -367,13 +367,13 @@ final class ExportRunTest {
 
   @Test
   void aParquetDirectoryGetsOneTypeForMetricsOfAllScales() throws IOException {
-    try (Target target = parquet(exportDirectory)) {
+    try (ExportTarget target = parquet(exportDirectory)) {
       write(target, "clicks", Long.MAX_VALUE, 0);
       assertThat(parquetRows("clicks"))
           .containsExactly(parquetRow("clicks", "9223372036854775807"));
       write(target, "revenue", -1_999, 2);
     }
-    try (Target target = parquet(exportDirectory)) {
+    try (ExportTarget target = parquet(exportDirectory)) {
       write(target, "views", 5, 0);
     }
 
@@ -394,7 +394,7 @@ final class ExportRunTest {
     // Separate directories give each metric its own type, as earlier releases did in one.
     for (int scale : List.of(0, 2, 6)) {
       String metric = "m" + scale;
-      try (Target target = parquet(other.resolve(metric))) {
+      try (ExportTarget target = parquet(other.resolve(metric))) {
         write(target, metric, 7, scale);
       }
       Files.move(other.resolve(metric).resolve(metric), exportDirectory.resolve(metric));
@@ -430,7 +430,7 @@ final class ExportRunTest {
         .hasMessage("--to: " + file + " is not a directory. Remove it, or choose another path");
   }
 
-  private Target parquet(Path directory) {
+  private ExportTarget parquet(Path directory) {
     return DirectoryTarget.at(
             () -> new DirectoryStore(directory),
             new ParquetFormat(List.of(), notifications::add),
@@ -439,9 +439,9 @@ final class ExportRunTest {
         .open(1, Calendar.UTC);
   }
 
-  private static void write(Target target, String metric, long count, int scale) {
+  private static void write(ExportTarget target, String metric, long count, int scale) {
     MetricWindow window = new MetricWindow(metric, WindowLevel.HOUR, 0);
-    try (Target.Writing writing = Objects.requireNonNull(target.begin(window, 3, scale))) {
+    try (ExportTarget.Writing writing = Objects.requireNonNull(target.begin(window, 3, scale))) {
       writing.write(
           List.of(
               RankedRow.newBuilder()

@@ -22,8 +22,8 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
-import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.DecimalMark;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.RowHandler;
@@ -204,7 +204,7 @@ final class CheckedFiles {
                 file.name()
                     + ": --quote has no effect: the file keeps the quoting of its first import. To change it, run this command with --undo first");
           }
-          Columns columns =
+          InputColumns columns =
               detectsMarks ? scanner.withConditionMarks(dialect, counted) : plan.columns();
           if (!dialect.equals(dialect(file)) || !columns.equals(plan.columns())) {
             dialects.put(file, dialect);

@@ -17,7 +17,7 @@ import org.tallyring.client.RecordTotals;
 import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 
@@ -42,12 +42,12 @@ final class ClientSink implements IncrementSink {
   private final @Nullable String source;
   private final InstantSource clock;
   private final RejectionListener rejections;
-  private final Map<Increment, Row> suspects = new ConcurrentHashMap<>();
+  private final Map<Increment, InputRow> suspects = new ConcurrentHashMap<>();
   private final AtomicLong unfinished = new AtomicLong();
   private final AtomicReference<@Nullable TallyringException> failure = new AtomicReference<>();
   private final Runnable onAbort;
   private final NamespaceMetrics metrics;
-  private final Consumer<Row> beforeRecord;
+  private final Consumer<InputRow> beforeRecord;
   private final Consumer<String> notes;
   private final Set<String> warnedMetrics = new HashSet<>();
 
@@ -67,7 +67,7 @@ final class ClientSink implements IncrementSink {
       ReplayTarget target,
       LogPositions positions,
       NamespaceMetrics metrics,
-      Consumer<Row> beforeRecord,
+      Consumer<InputRow> beforeRecord,
       InstantSource clock,
       RejectionListener rejections,
       Runnable onAbort) {
@@ -92,7 +92,7 @@ final class ClientSink implements IncrementSink {
     return positions.begin(file, head);
   }
 
-  private void recordWithPosition(String name, Row row, Increment increment) {
+  private void recordWithPosition(String name, InputRow row, Increment increment) {
 
     SourceRecorder open = recorder;
     if (open == null) {
@@ -111,7 +111,7 @@ final class ClientSink implements IncrementSink {
     }
   }
 
-  private void addTime(Row row) {
+  private void addTime(InputRow row) {
     Long time = row.timeMillis();
     // A time far in the future is rejected, and so expires nothing.
     if (time != null && (time <= times.getMax() || time <= clock.millis())) {
@@ -120,7 +120,7 @@ final class ClientSink implements IncrementSink {
   }
 
   @Override
-  public boolean record(Row row) {
+  public boolean record(InputRow row) {
     if (failure.get() != null) {
       return false;
     }
@@ -159,7 +159,7 @@ final class ClientSink implements IncrementSink {
       return;
     }
     Increment increment = failed.increment();
-    Row row = suspects.remove(increment);
+    InputRow row = suspects.remove(increment);
     String where = row == null ? Increments.describe(increment, metrics) : row.where();
     rejections.rejected(where, String.valueOf(cause.getMessage()));
   }

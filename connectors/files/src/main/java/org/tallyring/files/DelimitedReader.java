@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.files.QuoteDetector.Evidence;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
@@ -32,7 +32,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   /** The horizontal rule below the header in database output and Markdown tables. */
   private static final Pattern HORIZONTAL_RULE = Pattern.compile("[|+ ]*:?--[-+|: ]*");
 
-  private final Columns columns;
+  private final InputColumns columns;
   private final char delimiter;
   private final boolean quoted;
   private final boolean header;
@@ -67,7 +67,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
    * @param header whether the file has a header, which is the first line with the given columns
    */
   DelimitedReader(
-      Columns columns, char delimiter, boolean quoted, boolean header, Dialect dialect) {
+      InputColumns columns, char delimiter, boolean quoted, boolean header, Dialect dialect) {
     this.columns = columns;
     this.delimiter = delimiter;
     this.quoted = quoted || dialect.quoting() == Quoting.DOUBLE;

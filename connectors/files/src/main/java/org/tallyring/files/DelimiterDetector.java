@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowHandler;
 
 /**
@@ -31,7 +31,7 @@ final class DelimiterDetector {
    * @param lines the first lines of the file
    * @param header whether the file has a header
    */
-  static char find(List<String> lines, Columns columns, boolean header) throws IOException {
+  static char find(List<String> lines, InputColumns columns, boolean header) throws IOException {
     for (String line : lines) {
       if (!line.isEmpty()) {
         Character declared = DelimitedReader.separatorIn(line);
@@ -62,7 +62,8 @@ final class DelimiterDetector {
    * Whether the numbered columns exist only if spaces are delimiters. If only the first column is
    * needed, a space is more likely part of a value.
    */
-  private static boolean isSpaceDelimited(List<String> lines, Columns columns) throws IOException {
+  private static boolean isSpaceDelimited(List<String> lines, InputColumns columns)
+      throws IOException {
     List<List<String>> rows = rows(lines, ' ');
     return !rows.isEmpty()
         && columns.given().stream().allMatch(ColumnRef::isNumber)

@@ -19,7 +19,7 @@ import org.tallyring.files.content.Content;
 import org.tallyring.files.content.TextEncoding;
 import org.tallyring.files.workbook.Worksheet;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowOptions;
 import org.tallyring.mapping.TextNormalizer;
@@ -174,7 +174,8 @@ final class FileFormatDetector {
 
   private FileForm json(ReplayFormat format, List<String> lines, Charset charset)
       throws IOException {
-    Columns columns = JsonNames.resolve(plan.columns(), new StringReader(String.join("\n", lines)));
+    InputColumns columns =
+        JsonNames.resolve(plan.columns(), new StringReader(String.join("\n", lines)));
     boolean hasMetrics = plan.columns().metric() != null;
     if (plan.format() == null) {
       findings.add("JSON");

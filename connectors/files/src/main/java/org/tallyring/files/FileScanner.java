@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.content.Content;
-import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.DecimalMark;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.Quantity;
 import org.tallyring.mapping.RowCondition;
@@ -75,7 +75,8 @@ record FileScanner(ReplayPlan plan, InputFile file, Content content, Consumer<St
    *
    * @param counted the lines of earlier imports; null if there are none
    */
-  Columns withConditionMarks(Dialect dialect, @Nullable CountedLines counted) throws IOException {
+  InputColumns withConditionMarks(Dialect dialect, @Nullable CountedLines counted)
+      throws IOException {
     RowOptions options = plan.columns().rows();
     Map<RowCondition, @Nullable DecimalMark> marks = new HashMap<>();
     for (RowCondition condition : options.where()) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
 
@@ -39,7 +39,7 @@ final class HeaderFinder {
    *
    * @throws org.tallyring.connection.ConnectorException if no row has all columns
    */
-  static int find(Columns columns, Rows rows) throws IOException {
+  static int find(InputColumns columns, Rows rows) throws IOException {
     int title = -1;
     List<String> widest = null;
     for (int i = 0; i <= MAX_IN_OTHER_TABLES; i++) {
@@ -80,7 +80,7 @@ final class HeaderFinder {
    * read as the header looks like data.
    */
   static void warnOfAmbiguities(
-      Columns columns, List<String> names, long line, RowHandler handler) {
+      InputColumns columns, List<String> names, long line, RowHandler handler) {
     boolean named = false;
     for (ColumnRef column : columns.given()) {
       String warning = column.ambiguityWarning(names);

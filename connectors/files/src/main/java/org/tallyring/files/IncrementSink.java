@@ -2,7 +2,7 @@ package org.tallyring.files;
 
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 
 /** Records the rows of an import. Not thread-safe. */
 public interface IncrementSink extends AutoCloseable {
@@ -50,7 +50,7 @@ public interface IncrementSink extends AutoCloseable {
    *
    * @return false if the sink has aborted and accepts no more rows
    */
-  boolean record(Row row);
+  boolean record(InputRow row);
 
   /** Waits until every row has an outcome, or the sink has aborted. */
   Outcome finish();

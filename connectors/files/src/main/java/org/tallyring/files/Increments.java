@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.LineSpan;
-import org.tallyring.mapping.Row;
 
 /** Converts mapped rows for the client library. */
 final class Increments {
@@ -19,8 +19,8 @@ final class Increments {
    *
    * @param defaultTimeMillis the event time if the row has none; null for the current time
    */
-  static Increment of(Row row, @Nullable Long defaultTimeMillis) {
-    Row.Amount first = row.amounts().get(0);
+  static Increment of(InputRow row, @Nullable Long defaultTimeMillis) {
+    InputRow.Amount first = row.amounts().get(0);
     Increment.Builder builder;
     if (row.amounts().size() > 1) {
       builder = Increment.forKey(row.key());
@@ -68,7 +68,7 @@ final class Increments {
    *
    * @throws ConnectorException if rows are not lines of text
    */
-  static void requirePosition(Row row, String source) {
+  static void requirePosition(InputRow row, String source) {
     if (row.span().equals(LineSpan.NONE)) {
       throw ConnectorException.invalid("--source", source, "files with one event per line");
     }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.Reader;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.RowHandler;
 
@@ -15,7 +15,7 @@ final class JsonDocument implements RowSource {
   private final JsonEvents object;
   private final JsonParser parser;
 
-  JsonDocument(Columns columns, Reader text) throws IOException {
+  JsonDocument(InputColumns columns, Reader text) throws IOException {
     object = JsonEvents.of(columns);
     parser = JsonEvents.JSON.createParser(text);
   }

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.RowHandler;
 
@@ -16,7 +16,7 @@ final class JsonLinesReader implements RowReader {
 
   private final JsonEvents object;
 
-  JsonLinesReader(Columns columns) {
+  JsonLinesReader(InputColumns columns) {
     object = JsonEvents.of(columns);
   }
 

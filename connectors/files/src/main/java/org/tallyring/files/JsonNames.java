@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.JsonEvents;
 
 /**
@@ -32,7 +32,7 @@ final class JsonNames {
    *
    * @throws ConnectorException if there are objects and none has the key
    */
-  static Columns resolve(Columns columns, Reader start) throws IOException {
+  static InputColumns resolve(InputColumns columns, Reader start) throws IOException {
     if (columns.changes()) {
       // The columns name the fields of rows, which are nested in the events.
       return columns;

@@ -11,8 +11,8 @@ import org.tallyring.files.accesslog.FieldsForm;
 import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogField;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
 import org.tallyring.mapping.DecimalMark;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowOptions;
 
 /**
@@ -45,7 +45,7 @@ record LogColumns(
    * @param name in lower case
    * @param common null for a declared field
    */
-  record Field(String name, @Nullable LogField common, ColumnRef column, Columns mapping) {
+  record Field(String name, @Nullable LogField common, ColumnRef column, InputColumns mapping) {
 
     /** The field's value in an entry; empty if it is absent. */
     String in(LogEntry entry) {
@@ -60,7 +60,7 @@ record LogColumns(
    * @param declared the names in the log's {@code #Fields} lines, in lower case
    * @throws ConnectorException if the log has no such field
    */
-  static LogColumns of(Columns columns, List<String> declared) {
+  static LogColumns of(InputColumns columns, List<String> declared) {
     // The request time is always used, so these columns are only validated.
     optional(columns.time(), columns, declared);
     declaredOnly(columns.clock(), columns, declared);
@@ -83,7 +83,7 @@ record LogColumns(
   }
 
   /** Whether every column is a standard log field. */
-  static boolean areStandardFields(Columns columns) {
+  static boolean areStandardFields(InputColumns columns) {
     return columns.clock() == null
         && columns.delta() == null
         && columns.eventId() == null
@@ -100,11 +100,11 @@ record LogColumns(
   }
 
   private static @Nullable Field optional(
-      @Nullable ColumnRef column, Columns columns, List<String> declared) {
+      @Nullable ColumnRef column, InputColumns columns, List<String> declared) {
     return column == null ? null : field(column, columns, declared);
   }
 
-  private static Field field(ColumnRef column, Columns columns, List<String> declared) {
+  private static Field field(ColumnRef column, InputColumns columns, List<String> declared) {
     LogField common = LogField.of(column.text());
     if (common != null) {
       return new Field(common.text(), common, column, columns);
@@ -121,7 +121,7 @@ record LogColumns(
   }
 
   private static @Nullable Field declaredOnly(
-      @Nullable ColumnRef column, Columns columns, List<String> declared) {
+      @Nullable ColumnRef column, InputColumns columns, List<String> declared) {
     if (column != null && declared.isEmpty()) {
       throw ConnectorException.invalid(
           column.option() + " cannot be used with this access log, which has no such field");

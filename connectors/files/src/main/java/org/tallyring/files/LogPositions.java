@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.follow.LogPart;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.LineSpan;
-import org.tallyring.mapping.Row;
 
 /** Assigns a source part and position to each row of an import. Not thread-safe. */
 final class LogPositions {
@@ -95,7 +95,7 @@ final class LogPositions {
   }
 
   /** The position of the next row of the current file. */
-  Position next(Row row) {
+  Position next(InputRow row) {
     if (current == null) {
       String name = addedName == null ? nameOf(head.get(), row) : addedName;
       started = true;
@@ -110,7 +110,7 @@ final class LogPositions {
     return new Position(current.part(line), current.position(line, rowOfLine), current.isNew(line));
   }
 
-  private String nameOf(byte[] start, Row first) {
+  private String nameOf(byte[] start, InputRow first) {
     return LogPart.find(files.keySet(), start)
         .orElseGet(() -> LogPart.nameOfHead(start, first.span().end()));
   }

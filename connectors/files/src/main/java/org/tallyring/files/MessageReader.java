@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.mapping.AmountParser;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.LineSpan;
-import org.tallyring.mapping.Row;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.mapping.time.TimeFormat;
@@ -39,7 +39,7 @@ public final class MessageReader {
   private final JsonEvents object;
   private final LabelSpellings spellings = new LabelSpellings();
   private final Map<String, RowParser> parsers = new HashMap<>();
-  private final List<Row> rows = new ArrayList<>();
+  private final List<InputRow> rows = new ArrayList<>();
 
   /**
    * Creates a reader, and loads the namespace's metrics through the connection.

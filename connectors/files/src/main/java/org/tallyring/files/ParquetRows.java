@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.ListAmounts;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.RowHandler;
@@ -30,7 +30,7 @@ final class ParquetRows implements RowSource {
   private static final String HIVE_NULL = "__HIVE_DEFAULT_PARTITION__";
 
   private final ParquetFile file;
-  private final Columns columns;
+  private final InputColumns columns;
   private final TableRows table;
   private final int[] selected;
   private final List<List<String>> cells = new ArrayList<>();
@@ -41,7 +41,7 @@ final class ParquetRows implements RowSource {
   private final ListAmounts amounts;
   private long number;
 
-  private ParquetRows(ParquetFile file, String path, Columns columns) {
+  private ParquetRows(ParquetFile file, String path, InputColumns columns) {
     this.file = file;
     this.columns = columns;
     List<String> names = new ArrayList<>(file.names());
@@ -91,7 +91,7 @@ final class ParquetRows implements RowSource {
    * @param name its path as the user gave it
    * @throws ConnectorException if a column is missing, or is in a second list
    */
-  static ParquetRows open(Path path, String name, Columns columns) throws IOException {
+  static ParquetRows open(Path path, String name, InputColumns columns) throws IOException {
     ParquetFile file = ParquetFile.open(path);
     try {
       return new ParquetRows(file, name, columns);

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.proto.v1.MetricDefinition;
 
 /**
@@ -27,9 +27,9 @@ final class PendingMetrics {
   }
 
   /** Creates the metrics of a row. */
-  void createFor(Row row) {
+  void createFor(InputRow row) {
     if (!pending.isEmpty()) {
-      create(row.amounts().stream().map(Row.Amount::metric).toList());
+      create(row.amounts().stream().map(InputRow.Amount::metric).toList());
     }
   }
 

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.ListAmounts;
 import org.tallyring.mapping.Quantity;
 import org.tallyring.mapping.RawRow;
@@ -32,7 +32,7 @@ record Positions(
     int user,
     Map<String, Integer> labels,
     List<Integer> operands,
-    Columns columns) {
+    InputColumns columns) {
 
   static final int ABSENT = -1;
 
@@ -67,7 +67,7 @@ record Positions(
    * @param names the header; null if the file has none
    * @throws org.tallyring.connection.ConnectorException if a column is missing
    */
-  static Positions of(Columns columns, @Nullable List<String> names) {
+  static Positions of(InputColumns columns, @Nullable List<String> names) {
     if (columns.keys().isEmpty()) {
       String choice = names == null ? "" : ", one of " + ColumnRef.list(names);
       throw ConnectorException.invalid(

@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -107,7 +107,7 @@ public final class Preview implements IncrementSink {
   }
 
   @Override
-  public boolean record(Row row) {
+  public boolean record(InputRow row) {
     if (source != null) {
       Increments.requirePosition(row, source);
     }
@@ -134,7 +134,7 @@ public final class Preview implements IncrementSink {
       lastDayEvents++;
     }
     for (int i = 0; i < row.amounts().size() && first.size() < EVENTS_SHOWN; i++) {
-      Row.Amount amount = row.amounts().get(i);
+      InputRow.Amount amount = row.amounts().get(i);
       first.add(
           new Event(
               row.where(),

@@ -3,7 +3,7 @@ package org.tallyring.files;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -43,10 +43,10 @@ public final class Rejections {
   }
 
   /** A sink that passes valid rows on, and counts the others. */
-  RowParser.Sink sink(String file, Predicate<Row> consumer) {
+  RowParser.Sink sink(String file, Predicate<InputRow> consumer) {
     return new RowParser.Sink() {
       @Override
-      public boolean accept(Row row) {
+      public boolean accept(InputRow row) {
         return consumer.test(row);
       }
 

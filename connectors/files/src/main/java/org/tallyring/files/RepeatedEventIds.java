@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 
 /**
  * Warns once if adjacent rows share an event id and repeat a key, as the lines of an order do with
@@ -19,21 +19,21 @@ final class RepeatedEventIds {
   private static final int MAX_ROWS = 10_000;
 
   private record Target(ByteBuffer key, String metric) {
-    static Target of(Row row) {
+    static Target of(InputRow row) {
       return new Target(ByteBuffer.wrap(row.key()), row.amounts().get(0).metric());
     }
   }
 
   private final Consumer<String> notes;
   private final Set<Target> targets = new HashSet<>();
-  private @Nullable Row previous;
+  private @Nullable InputRow previous;
   private boolean warned;
 
   RepeatedEventIds(Consumer<String> notes) {
     this.notes = notes;
   }
 
-  void add(Row row) {
+  void add(InputRow row) {
     if (warned || row.eventId() == null) {
       return;
     }

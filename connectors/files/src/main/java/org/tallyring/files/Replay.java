@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.mapping.AmountParser;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
-import org.tallyring.mapping.Row;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
@@ -269,7 +269,7 @@ public final class Replay {
         : "nothing to count, there is no event";
   }
 
-  private Predicate<Row> recording(FileForm form, IncrementSink sink) {
+  private Predicate<InputRow> recording(FileForm form, IncrementSink sink) {
     return row -> {
       Long time = row.timeMillis();
       // An access log has a fixed time format, so its times need no plausibility check.

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.AmountParser;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MetricNames;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.time.DateHours;
@@ -32,7 +32,7 @@ import org.tallyring.proto.v1.MetricDefinition;
  */
 public record ReplayPlan(
     @Nullable ReplayFormat format,
-    Columns columns,
+    InputColumns columns,
     @Nullable Character delimiter,
     boolean header,
     @Nullable String timeFormat,
@@ -61,7 +61,7 @@ public record ReplayPlan(
 
   /** A plan with the defaults of all options that only files have, such as the delimiter. */
   public static ReplayPlan of(
-      Columns columns,
+      InputColumns columns,
       @Nullable String timeFormat,
       @Nullable ZoneId timeZone,
       @Nullable String metric,
@@ -84,7 +84,7 @@ public record ReplayPlan(
   }
 
   /** The same options with another mapping. */
-  ReplayPlan with(Columns mapping) {
+  ReplayPlan with(InputColumns mapping) {
     return new ReplayPlan(
         format,
         mapping,

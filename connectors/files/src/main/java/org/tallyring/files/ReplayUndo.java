@@ -18,8 +18,8 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.mapping.DecimalMark;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.MappingException;
-import org.tallyring.mapping.Row;
 import org.tallyring.mapping.RowCondition;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -38,7 +38,7 @@ public final class ReplayUndo implements AutoCloseable {
   private final ReplayPlan plan;
   private @Nullable Match match;
 
-  private enum Reading {
+  private enum Pass {
     DETECTED,
     LEGACY,
     STREAM,
@@ -46,7 +46,7 @@ public final class ReplayUndo implements AutoCloseable {
     COMMA
   }
 
-  private record Match(Reading reading, SourceUndo undo, long increments, Set<String> parts) {}
+  private record Match(Pass reading, SourceUndo undo, long increments, Set<String> parts) {}
 
   /** Queried once, so that both passes give a row the same position. */
   private @Nullable Map<String, Set<Long>> stored;
@@ -82,8 +82,7 @@ public final class ReplayUndo implements AutoCloseable {
         plan.columns().hasNumbers()
             || plan.columns().changes()
             || plan.columns().rows().where().stream().anyMatch(RowCondition::isNumeric);
-    for (Reading reading :
-        readingsDiffer ? EnumSet.allOf(Reading.class) : Set.of(Reading.DETECTED)) {
+    for (Pass reading : readingsDiffer ? EnumSet.allOf(Pass.class) : Set.of(Pass.DETECTED)) {
       SourceUndo undo = withCliErrors(() -> client.undo(source));
       Set<String> parts = new HashSet<>();
       try {
@@ -131,19 +130,19 @@ public final class ReplayUndo implements AutoCloseable {
   }
 
   /** Returns the number of rejected rows. */
-  private long read(Function<ReplayPlan, Replay> replays, Reading reading, Step step) {
+  private long read(Function<ReplayPlan, Replay> replays, Pass reading, Step step) {
     Replay replay =
         replays.apply(
-            reading == Reading.DETECTED
+            reading == Pass.DETECTED
                 ? plan
-                : plan.with(plan.columns().with(null, reading == Reading.LEGACY)));
+                : plan.with(plan.columns().with(null, reading == Pass.LEGACY)));
     try (ServerConnection connection = target.connection()) {
       if (stored == null) {
         stored = target.positions(connection, source);
       }
       NamespaceMetrics metrics = target.metrics(connection, replay.plan());
       replay.requireMetric(metrics);
-      replay.files().settle(metrics, new LogPositions(stored), reading == Reading.DETECTED);
+      replay.files().settle(metrics, new LogPositions(stored), reading == Pass.DETECTED);
       switch (reading) {
         case POINT -> replay.files().assumeMark(DecimalMark.POINT);
         case COMMA -> replay.files().assumeMark(DecimalMark.COMMA);
@@ -185,7 +184,7 @@ public final class ReplayUndo implements AutoCloseable {
     }
 
     @Override
-    public boolean record(Row row) {
+    public boolean record(InputRow row) {
       Increments.requirePosition(row, source);
       LogPositions.Position position = positions.next(row);
       step.accept(position.part(), position.value(), Increments.of(row, null));

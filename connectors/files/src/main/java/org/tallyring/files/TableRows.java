@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.ListAmounts;
 import org.tallyring.mapping.RowCondition;
 import org.tallyring.mapping.RowHandler;
@@ -58,7 +58,7 @@ final class TableRows {
    * @param names its header; null if it has none
    * @throws org.tallyring.connection.ConnectorException if a column is missing
    */
-  TableRows(Columns columns, @Nullable List<String> names) {
+  TableRows(InputColumns columns, @Nullable List<String> names) {
     RowOptions options = columns.rows();
     positions = Positions.of(columns, names);
     header = names == null ? List.of() : names;
@@ -107,7 +107,7 @@ final class TableRows {
   }
 
   /** Reports the columns of {@code --fill-down} that no other option reads. */
-  void noteUnusedFills(Columns columns, RowHandler handler) {
+  void noteUnusedFills(InputColumns columns, RowHandler handler) {
     for (int i = 0; i < fillPositions.length; i++) {
       if (!positions.has(fillPositions[i]) && !contains(conditionPositions, fillPositions[i])) {
         handler.note(
@@ -155,7 +155,7 @@ final class TableRows {
   }
 
   private Positions.Fields withoutNulls(Positions.Fields cells) {
-    Columns columns = positions.columns();
+    InputColumns columns = positions.columns();
     return columns.nulls().isEmpty()
         ? cells
         : Positions.Fields.of(

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.workbook.Worksheet;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.RowHandler;
 
@@ -21,7 +21,7 @@ final class WorkbookRows implements RowSource {
   private record NumberedRow(long number, List<String> fields, BitSet numeric) {}
 
   private final Worksheet sheet;
-  private final Columns columns;
+  private final InputColumns columns;
   private final boolean header;
   private final Deque<NumberedRow> readAhead = new ArrayDeque<>();
   private @Nullable TableRows table;
@@ -33,7 +33,7 @@ final class WorkbookRows implements RowSource {
    *
    * @param header whether the sheet has a header
    */
-  WorkbookRows(Worksheet sheet, Columns columns, boolean header) {
+  WorkbookRows(Worksheet sheet, InputColumns columns, boolean header) {
     this.sheet = sheet;
     this.columns = columns;
     this.header = header;
@@ -45,7 +45,7 @@ final class WorkbookRows implements RowSource {
    * @param names the candidate sheets; at least one
    * @throws MappingException if none has them, with the error for the first non-empty sheet
    */
-  static String find(Path workbook, List<String> names, Columns columns) throws IOException {
+  static String find(Path workbook, List<String> names, InputColumns columns) throws IOException {
     RuntimeException missing = null;
     for (String name : names) {
       try (WorkbookRows rows = new WorkbookRows(Worksheet.open(workbook, name), columns, true)) {

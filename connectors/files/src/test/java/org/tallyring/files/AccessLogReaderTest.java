@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.files.accesslog.CommonForm;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 
 final class AccessLogReaderTest {
 
@@ -66,7 +66,7 @@ final class AccessLogReaderTest {
         new AccessLogReader(
             new CommonForm(),
             LogColumns.of(
-                new Columns(null, null, null, null, null, null, null, Map.of()), List.of()),
+                new InputColumns(null, null, null, null, null, null, null, Map.of()), List.of()),
             true),
         line + "\n");
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingException;
 
 final class DelimitedReaderTest {
@@ -197,8 +197,8 @@ final class DelimitedReaderTest {
 
   @Test
   void readsAnEventIdColumn() {
-    Columns columns =
-        new Columns(
+    InputColumns columns =
+        new InputColumns(
             new ColumnRef("--key", "k"),
             null,
             null,
@@ -214,8 +214,8 @@ final class DelimitedReaderTest {
 
   @Test
   void readsLabelColumns() {
-    Columns columns =
-        new Columns(
+    InputColumns columns =
+        new InputColumns(
             new ColumnRef("--key", "k"),
             null,
             null,
@@ -233,13 +233,13 @@ final class DelimitedReaderTest {
             "4|c|null|null|null{country=}");
   }
 
-  private static RowReader csv(Columns columns) {
+  private static RowReader csv(InputColumns columns) {
     return new DelimitedReader(columns, ',', true, true, Dialect.DEFAULT);
   }
 
-  static Columns columns(
+  static InputColumns columns(
       String key, @Nullable String time, @Nullable String metric, @Nullable String delta) {
-    return new Columns(
+    return new InputColumns(
         new ColumnRef("--key", key),
         time == null ? null : new ColumnRef("--time", time),
         null,

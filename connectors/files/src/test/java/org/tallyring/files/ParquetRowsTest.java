@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 
 /** Reads files that DuckDB writes, so that the writer shares no code with the reader. */
 final class ParquetRowsTest {
@@ -43,7 +43,7 @@ final class ParquetRowsTest {
     assertThat(
             read(
                 file,
-                new Columns(column("k"), null, null, null, column("n"), null, null, Map.of())))
+                new InputColumns(column("k"), null, null, null, column("n"), null, null, Map.of())))
         .isEqualTo(
             IntStream.range(0, 5000)
                 .mapToObj(
@@ -81,7 +81,8 @@ final class ParquetRowsTest {
         write(
             "SELECT 'a' AS k, TIMESTAMP '2024-03-01 08:00:00' AS t FROM range(1500)",
             "COMPRESSION snappy");
-    Columns columns = new Columns(column("k"), column("t"), null, null, null, null, null, Map.of());
+    InputColumns columns =
+        new InputColumns(column("k"), column("t"), null, null, null, null, null, Map.of());
     ReplayPlan plan =
         ReplayPlan.of(
             columns,
@@ -112,7 +113,7 @@ final class ParquetRowsTest {
     assertThat(
             read(
                 file,
-                new Columns(
+                new InputColumns(
                     column("items.sku"), null, null, null, column("n"), null, null, Map.of())))
         .containsExactly("1|a|null|null|5", "1|b|null|null|5", "4|c|null|null|8");
   }
@@ -126,7 +127,7 @@ final class ParquetRowsTest {
     assertThat(
             read(
                 file,
-                new Columns(
+                new InputColumns(
                     column("shop"), column("dt"), null, null, column("n"), null, null, Map.of())))
         .containsExactly("1|a b|2024-03-01|null|2");
   }
@@ -153,7 +154,7 @@ final class ParquetRowsTest {
     return file;
   }
 
-  private static List<String> read(Path file, Columns columns) throws IOException {
+  private static List<String> read(Path file, InputColumns columns) throws IOException {
     ReadRows read = new ReadRows();
     try (RowSource rows = ParquetRows.open(file, file.toString(), columns)) {
       rows.begin(read);
@@ -164,8 +165,8 @@ final class ParquetRowsTest {
     return read.rows;
   }
 
-  private static Columns key(String name) {
-    return new Columns(column(name), null, null, null, null, null, null, Map.of());
+  private static InputColumns key(String name) {
+    return new InputColumns(column(name), null, null, null, null, null, null, Map.of());
   }
 
   private static ColumnRef column(String name) {

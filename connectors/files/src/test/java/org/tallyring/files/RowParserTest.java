@@ -11,12 +11,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.mapping.AmountParser;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.MappingOptions;
 import org.tallyring.mapping.MetricNames;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.RawRow;
-import org.tallyring.mapping.Row;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.mapping.time.TimeFormat;
@@ -26,7 +26,7 @@ final class RowParserTest {
 
   private final List<String> messages = new ArrayList<>();
   private final Rejections rejections = new Rejections(messages::add);
-  private final List<Row> rows = new ArrayList<>();
+  private final List<InputRow> rows = new ArrayList<>();
   private final Metrics metrics =
       new Metrics() {
         @Override

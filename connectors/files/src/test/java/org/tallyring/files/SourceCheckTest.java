@@ -34,8 +34,8 @@ import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputColumns;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
@@ -51,7 +51,7 @@ final class SourceCheckTest {
   private final Map<String, Map<Integer, Long>> ranges = new HashMap<>();
 
   private final List<String> notes = new ArrayList<>();
-  private Columns columns = columns("k", "t");
+  private InputColumns columns = columns("k", "t");
   private long counted;
 
   @ParameterizedTest
@@ -234,8 +234,8 @@ final class SourceCheckTest {
         .collect(Collectors.joining());
   }
 
-  private static Columns columns(@Nullable String key, @Nullable String time) {
-    return new Columns(
+  private static InputColumns columns(@Nullable String key, @Nullable String time) {
+    return new InputColumns(
         key == null ? null : new ColumnRef("--key", key),
         time == null ? null : new ColumnRef("--time", time),
         null,
@@ -329,7 +329,7 @@ final class SourceCheckTest {
     }
 
     @Override
-    public boolean record(Row row) {
+    public boolean record(InputRow row) {
       LogPositions.Position position = positions.next(row);
       Map<Integer, Long> part = ranges.computeIfAbsent(position.part(), absent -> new HashMap<>());
       int range = range(new String(row.key(), UTF_8));

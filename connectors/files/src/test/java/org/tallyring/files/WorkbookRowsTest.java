@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.files.workbook.Worksheet;
 import org.tallyring.mapping.ColumnRef;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingOptions;
 import org.tallyring.mapping.RowOptions;
 
@@ -41,7 +41,7 @@ final class WorkbookRowsTest {
       Files.writeString(
           part, Files.readString(part).replace("</sheetData>", formulas + "</sheetData>"));
     }
-    Columns columns =
+    InputColumns columns =
         MappingOptions.parse(Map.of("key", List.of("1"), "delta", List.of("1")), name -> name)
             .with(
                 new RowOptions(

@@ -51,14 +51,15 @@ public final class AvroRecords {
 
   private static final JsonFactory JSON = new JsonFactory();
 
-  private record Reading(GenericDatumReader<Object> reader, Schema latest, String connectSchema) {}
+  private record SchemaReader(
+      GenericDatumReader<Object> reader, Schema latest, String connectSchema) {}
 
   private final SchemaRegistry registry;
   private final String subject;
   private final GenericData data = new GenericData();
 
   /** By schema id; empty for a schema of another format. */
-  private final Map<Integer, Optional<Reading>> readings = new HashMap<>();
+  private final Map<Integer, Optional<SchemaReader>> readings = new HashMap<>();
 
   /**
    * Creates a converter for the values of a topic.
@@ -105,7 +106,7 @@ public final class AvroRecords {
       return value;
     }
     int id = ByteBuffer.wrap(value).getInt(1);
-    Reading reading =
+    SchemaReader reading =
         readings.computeIfAbsent(id, absent -> registry.byId(id).map(this::reading)).orElse(null);
     if (reading == null) {
       return value;
@@ -129,7 +130,7 @@ public final class AvroRecords {
     return bytes.toByteArray();
   }
 
-  private Reading reading(Schema writer) {
+  private SchemaReader reading(Schema writer) {
     Schema expected =
         registry
             .latest(subject)
@@ -138,7 +139,7 @@ public final class AvroRecords {
                     SchemaCompatibility.checkReaderWriterCompatibility(latest, writer).getType()
                         == SchemaCompatibility.SchemaCompatibilityType.COMPATIBLE)
             .orElse(writer);
-    return new Reading(
+    return new SchemaReader(
         new GenericDatumReader<>(writer, writer, data),
         expected,
         connectSchema(writer, /* depth= */ 2).toString());

@@ -20,7 +20,7 @@ import org.tallyring.topology.name.EventIdRules;
 /** Resolves the metrics of rows and computes their amounts, for one import. Not thread-safe. */
 public final class AmountParser {
 
-  private final Columns columns;
+  private final InputColumns columns;
   private final String defaultMetric;
   private final Metrics metrics;
   private final Function<String, MetricNames.Resolution> names;
@@ -37,7 +37,7 @@ public final class AmountParser {
    * @param names resolves the cells of the metric column
    */
   public AmountParser(
-      Columns columns,
+      InputColumns columns,
       String defaultMetric,
       Metrics metrics,
       Function<String, MetricNames.Resolution> names) {
@@ -54,12 +54,12 @@ public final class AmountParser {
   }
 
   /** The metrics of all rows that name none. */
-  public static Collection<String> fixedMetrics(Columns columns, String defaultMetric) {
+  public static Collection<String> fixedMetrics(InputColumns columns, String defaultMetric) {
     return columns.amounts().isEmpty() ? List.of(defaultMetric) : columns.amounts().metrics();
   }
 
   /** Why a metric cannot take the rows of a mapping; null if it can. */
-  public static @Nullable String violation(Columns columns, MetricDefinition metric) {
+  public static @Nullable String violation(InputColumns columns, MetricDefinition metric) {
     if (columns.amounts().hasWeight() && !metric.getSampled()) {
       return "metric "
           + metric.getName()
@@ -97,10 +97,10 @@ public final class AmountParser {
    * @param metric the row's metric, unless the mapping has amounts
    * @throws IllegalArgumentException with the reason, if a number is invalid
    */
-  List<Row.Amount> parse(String metric, RawRow.Amounts cells) {
+  List<InputRow.Amount> parse(String metric, RawRow.Amounts cells) {
     String delta = cells.delta();
     boolean negated = cells.retracts();
-    List<Row.Amount> parsed = new ArrayList<>(1);
+    List<InputRow.Amount> parsed = new ArrayList<>(1);
     boolean counts = false;
     if (columns.amounts().isEmpty() && cells.omitted().isEmpty()) {
       MetricDefinition definition = metrics.definition(metric);
@@ -121,7 +121,7 @@ public final class AmountParser {
           add(
               parsed,
               "delta",
-              new Row.Amount(metric, negated ? number.negate() : number, false, delta != null),
+              new InputRow.Amount(metric, negated ? number.negate() : number, false, delta != null),
               definition);
     }
     for (String name : columns.amounts().metrics()) {
@@ -137,7 +137,7 @@ public final class AmountParser {
           add(
               parsed,
               name,
-              new Row.Amount(name, negated ? number.negate() : number, false, true),
+              new InputRow.Amount(name, negated ? number.negate() : number, false, true),
               definition);
     }
     return counts ? parsed : List.of();
@@ -152,7 +152,7 @@ public final class AmountParser {
    * The id of a change in the metrics of its row. A namespace shares its event ids, but the same
    * change must also count in another metric, and in one that was deleted and created again.
    */
-  byte[] scopedId(String change, List<Row.Amount> amounts) {
+  byte[] scopedId(String change, List<InputRow.Amount> amounts) {
     return EventIdRules.within(
         amounts.stream()
             .map(amount -> amount.metric() + "/" + metrics.deletions(amount.metric()))
@@ -167,7 +167,10 @@ public final class AmountParser {
 
   /** Adds an amount in the scale of its metric, and returns whether it may change a count. */
   private boolean add(
-      List<Row.Amount> parsed, String field, Row.Amount given, @Nullable MetricDefinition metric) {
+      List<InputRow.Amount> parsed,
+      String field,
+      InputRow.Amount given,
+      @Nullable MetricDefinition metric) {
     String unsuitable = metric == null ? null : violation(columns, metric);
     if (unsuitable != null) {
       throw new IllegalArgumentException(unsuitable);
@@ -184,7 +187,8 @@ public final class AmountParser {
     if (metric.getRoundValue() != 0 && stored.compareTo(given.number()) != 0) {
       rounding.merge(metric.getName(), stored.subtract(given.number()), BigDecimal::add);
     }
-    parsed.add(new Row.Amount(given.metric(), stored, Values.areKeptBy(metric), given.isMapped()));
+    parsed.add(
+        new InputRow.Amount(given.metric(), stored, Values.areKeptBy(metric), given.isMapped()));
     return stored.signum() != 0 || Values.areKeptBy(metric);
   }
 

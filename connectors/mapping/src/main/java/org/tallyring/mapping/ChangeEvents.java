@@ -33,7 +33,7 @@ final class ChangeEvents implements JsonEvents {
       ", so the old row cannot be retracted. Make the database log whole rows:"
           + " REPLICA IDENTITY FULL in PostgreSQL, or binlog_row_image=FULL in MySQL";
 
-  private final Columns columns;
+  private final InputColumns columns;
   private final JsonObjectReader reader;
   private final KeyOnlyDetector detector;
   private final List<String> times;
@@ -41,7 +41,7 @@ final class ChangeEvents implements JsonEvents {
   private final List<String> givenId;
   private ChangeEvent event = new ChangeEvent(MissingNode.getInstance(), MissingNode.getInstance());
 
-  ChangeEvents(Columns columns, JsonObjectReader reader) {
+  ChangeEvents(InputColumns columns, JsonObjectReader reader) {
     this.columns = columns;
     this.reader = reader;
     detector = new KeyOnlyDetector(columns);

@@ -28,7 +28,7 @@ public interface JsonEvents {
    *
    * @throws MappingException if the mapping has no key
    */
-  static JsonEvents of(Columns columns) {
+  static JsonEvents of(InputColumns columns) {
     return of(columns, /* optionalColumns= */ false);
   }
 
@@ -37,7 +37,7 @@ public interface JsonEvents {
    *
    * @param optionalColumns whether a missing or empty time, delta or event id takes its default
    */
-  static JsonEvents of(Columns columns, boolean optionalColumns) {
+  static JsonEvents of(InputColumns columns, boolean optionalColumns) {
     if (columns.keys().isEmpty()) {
       throw new MappingException("--key: missing (expected: the column of the key)");
     }

@@ -62,7 +62,7 @@ final class JsonObjectReader implements JsonEvents {
   private final List<String> arrays = new ArrayList<>();
 
   private final Map<List<String>, ListAmounts> amountsByArrays = new HashMap<>();
-  private final Columns columns;
+  private final InputColumns columns;
   private final @Nullable ColumnRef[] refs;
 
   private final int firstCondition;
@@ -76,7 +76,7 @@ final class JsonObjectReader implements JsonEvents {
 
   private boolean hasRowImages;
 
-  JsonObjectReader(Columns columns, boolean optionalColumns) {
+  JsonObjectReader(InputColumns columns, boolean optionalColumns) {
     this.optionalColumns = optionalColumns;
     expectsChanges = columns.changes();
     labels = List.copyOf(columns.labels().keySet());

@@ -33,7 +33,7 @@ final class KeyOnlyDetector {
       Collections.newSetFromMap(
           CacheBuilder.newBuilder().maximumSize(MAX_ROWS).<String, Boolean>build().asMap());
 
-  KeyOnlyDetector(Columns columns) {
+  KeyOnlyDetector(InputColumns columns) {
     mapped = ChangeEvents.fields(columns.given().stream());
     key = ChangeEvents.fields(columns.keys().stream());
     amountsAndTime =

@@ -36,7 +36,7 @@ public final class ListAmounts {
    *
    * @param depth the number of lists that a column is in
    */
-  public ListAmounts(Columns columns, ToIntFunction<ColumnRef> depth) {
+  public ListAmounts(InputColumns columns, ToIntFunction<ColumnRef> depth) {
     ToIntFunction<Stream<@Nullable ColumnRef>> deepest =
         some -> some.filter(Objects::nonNull).mapToInt(depth).max().orElse(0);
     int all = deepest.applyAsInt(columns.given().stream());

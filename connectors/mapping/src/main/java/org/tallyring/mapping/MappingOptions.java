@@ -50,11 +50,12 @@ public final class MappingOptions {
    * @param spelling gives a name as the user wrote it, for messages
    * @throws MappingException if they are invalid
    */
-  public static Columns parse(Map<String, List<String>> values, UnaryOperator<String> spelling) {
+  public static InputColumns parse(
+      Map<String, List<String>> values, UnaryOperator<String> spelling) {
     return new MappingOptions(values, spelling).columns();
   }
 
-  private Columns columns() {
+  private InputColumns columns() {
     if (all("time").size() > 2) {
       throw new MappingException(
           spelling.apply("time")
@@ -78,8 +79,8 @@ public final class MappingOptions {
                     RowCondition.parse(spelling.apply("where"), text)
                         .withDefaultMark(decimalMark()))
             .toList();
-    Columns columns =
-        new Columns(
+    InputColumns columns =
+        new InputColumns(
             all("key").stream().map(text -> named(spelling.apply("key"), text)).toList(),
             column("time", 0),
             column("time", 1),
@@ -134,7 +135,7 @@ public final class MappingOptions {
     return all("null").stream().map(String::strip).collect(Collectors.toUnmodifiableSet());
   }
 
-  private Columns withDefault(Columns columns, String value) {
+  private InputColumns withDefault(InputColumns columns, String value) {
     String option = spelling.apply("default");
     String[] parts = value.split("=", 2);
     List<String> names = columns.given().stream().map(ColumnRef::text).distinct().toList();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
 
 /**
- * Reads the cells of {@link Columns#numbers} in one input, and resolves ambiguous ones such as
+ * Reads the cells of {@link InputColumns#numbers} in one input, and resolves ambiguous ones such as
  * {@code 1.250}. Not thread-safe.
  */
 public final class NumberReader {
@@ -26,7 +26,7 @@ public final class NumberReader {
   private static final Pattern SHORT_DURATION = Pattern.compile("\\d+:\\d\\d([.,]\\d+)?");
   private static final Pattern WORD = Pattern.compile("\\P{Nd}{1,40}");
 
-  private final Columns columns;
+  private final InputColumns columns;
   private final boolean isBasic;
   private final List<ColumnRef> numbers;
   private final Map<Integer, DecimalMark> detected;
@@ -37,7 +37,7 @@ public final class NumberReader {
   private boolean notedDuration;
 
   /** Creates a reader for messages, which must not affect each other. */
-  NumberReader(Columns columns) {
+  NumberReader(InputColumns columns) {
     this(columns, Map.of(), /* isOldImport= */ false, null);
   }
 
@@ -49,7 +49,7 @@ public final class NumberReader {
    * @param notes receives warnings about a file; null for messages
    */
   public NumberReader(
-      Columns columns,
+      InputColumns columns,
       Map<Integer, DecimalMark> detected,
       boolean isOldImport,
       @Nullable Consumer<String> notes) {
@@ -63,7 +63,7 @@ public final class NumberReader {
 
   /** Whether an ambiguous number has a decimal point, unless its input shows otherwise. */
   public static boolean defaultsToPoint(
-      Columns columns, Quantity number, String metric, int scale) {
+      InputColumns columns, Quantity number, String metric, int scale) {
     return number.mark() == DecimalMark.POINT
         && !number.isFormatted()
         && scale >= Quantity.DIGITS_PER_GROUP
@@ -93,7 +93,7 @@ public final class NumberReader {
   /**
    * Computes the amount of a metric.
    *
-   * @param cells those of {@link Columns#numbers}
+   * @param cells those of {@link InputColumns#numbers}
    * @throws IllegalArgumentException with the reason, if a cell is invalid or a divisor is 0
    */
   public BigDecimal amount(String metric, int scale, List<String> cells) {

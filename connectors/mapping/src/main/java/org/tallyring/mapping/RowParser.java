@@ -27,7 +27,7 @@ public final class RowParser implements RowHandler {
   public interface Sink {
 
     /** Receives a valid row, and returns false to stop. */
-    boolean accept(Row row);
+    boolean accept(InputRow row);
 
     /** Receives an invalid row. */
     void reject(long line, ErrorReason reason, String message);
@@ -105,13 +105,13 @@ public final class RowParser implements RowHandler {
       byte[] userBytes =
           userText.isEmpty() ? NO_USER : text(ErrorReason.ERROR_REASON_BAD_USER, "user", userText);
       Long timeMillis = time(row.time());
-      List<Row.Amount> parsed = amounts(row.amounts());
+      List<InputRow.Amount> parsed = amounts(row.amounts());
       if (parsed.isEmpty()) {
         leftOut(row.line());
       } else {
         stopped |=
             !sink.accept(
-                new Row(
+                new InputRow(
                     file,
                     row.line(),
                     span.get(),
@@ -150,7 +150,7 @@ public final class RowParser implements RowHandler {
     }
   }
 
-  private List<Row.Amount> amounts(RawRow.Amounts cells) throws InvalidRow {
+  private List<InputRow.Amount> amounts(RawRow.Amounts cells) throws InvalidRow {
     String metric = cells.metric();
     MetricNames.Resolution resolved = amounts.metric(metric == null ? null : normalizer.of(metric));
     require(ErrorReason.ERROR_REASON_BAD_NAME, resolved.violation());
@@ -169,7 +169,7 @@ public final class RowParser implements RowHandler {
     }
   }
 
-  private byte @Nullable [] eventId(@Nullable String text, List<Row.Amount> parsed)
+  private byte @Nullable [] eventId(@Nullable String text, List<InputRow.Amount> parsed)
       throws InvalidRow {
     if (text != null && text.startsWith(ChangeEvents.DERIVED_ID)) {
       return amounts.scopedId(text, parsed);

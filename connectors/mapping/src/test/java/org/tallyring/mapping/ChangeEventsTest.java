@@ -35,7 +35,7 @@ final class ChangeEventsTest implements RowParser.Sink {
   private final Map<String, Long> counts = new HashMap<>();
   private final Set<String> ids = new HashSet<>();
   private final List<String> rejections = new ArrayList<>();
-  private final List<Row> rows = new ArrayList<>();
+  private final List<InputRow> rows = new ArrayList<>();
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&event_id=id", "&event_id=source.lsn"})
@@ -193,7 +193,7 @@ final class ChangeEventsTest implements RowParser.Sink {
             .formatted(
                 type, event("c", 1, NONE, "{'sku':'a','day':'2026-12-20','at':" + value + "}")));
 
-    assertThat(rows).extracting(Row::timeMillis).containsExactly(expected.toEpochMilli());
+    assertThat(rows).extracting(InputRow::timeMillis).containsExactly(expected.toEpochMilli());
   }
 
   private void assertCounts(Map<String, Long> expected) {
@@ -213,7 +213,7 @@ final class ChangeEventsTest implements RowParser.Sink {
       String[] parts = option.split("=", 2);
       options.computeIfAbsent(parts[0], name -> new ArrayList<>()).add(parts[1]);
     }
-    Columns columns = MappingOptions.parse(options, name -> name);
+    InputColumns columns = MappingOptions.parse(options, name -> name);
     Metrics metrics =
         new FixedMetrics(
             MetricDefinition.newBuilder().setName("units").build(),
@@ -238,7 +238,7 @@ final class ChangeEventsTest implements RowParser.Sink {
   }
 
   @Override
-  public boolean accept(Row row) {
+  public boolean accept(InputRow row) {
     String key = new String(row.key(), UTF_8);
     if (row.eventId() == null || ids.add(key + " " + HexFormat.of().formatHex(row.eventId()))) {
       row.amounts()

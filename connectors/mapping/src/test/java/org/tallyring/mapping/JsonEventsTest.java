@@ -237,7 +237,7 @@ final class JsonEventsTest {
   /** Maps JSON objects, which are written with single quotes, and describes the outcomes. */
   private static List<String> map(Map<String, List<String>> options, String... records)
       throws IOException {
-    Columns columns = MappingOptions.parse(options, name -> "--" + name);
+    InputColumns columns = MappingOptions.parse(options, name -> "--" + name);
     List<String> outcomes = new ArrayList<>();
     RowParser rows =
         new RowParser(
@@ -252,7 +252,7 @@ final class JsonEventsTest {
             new TextNormalizer(/* exact= */ false),
             new RowParser.Sink() {
               @Override
-              public boolean accept(Row row) {
+              public boolean accept(InputRow row) {
                 return outcomes.add(
                     new String(row.key(), StandardCharsets.UTF_8)
                         + row.amounts().stream()

@@ -161,7 +161,7 @@ final class QuantityTest {
   }
 
   private static long minorUnits(String text, int scale) {
-    Columns columns = MappingOptions.parse(Map.of("delta", List.of("n")), name -> name);
+    InputColumns columns = MappingOptions.parse(Map.of("delta", List.of("n")), name -> name);
     MetricDefinition metric = MetricDefinition.newBuilder().setName("m").setScale(scale).build();
     return new AmountParser(
             columns, "m", new FixedMetrics(metric), name -> new MetricNames.Resolution(name, null))

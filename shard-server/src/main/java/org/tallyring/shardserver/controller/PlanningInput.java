@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.Decision;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 import org.tallyring.topology.planning.AssignmentPlan;
 import org.tallyring.topology.planning.AssignmentPlanner;
 import org.tallyring.topology.planning.Move;
@@ -35,7 +35,7 @@ import org.tallyring.topology.planning.Move;
  */
 public record PlanningInput(
     ClusterView view,
-    List<Shard> shards,
+    List<PlannedShard> shards,
     Set<String> draining,
     Assignment current,
     Set<Integer> moving) {
@@ -55,7 +55,7 @@ public record PlanningInput(
 
   /** Derives the input without the shards that are on {@linkplain ShardProbation probation}. */
   static PlanningInput of(ClusterView view, Set<String> onProbation) {
-    List<Shard> shards = shards(view);
+    List<PlannedShard> shards = shards(view);
     shards.removeIf(shard -> onProbation.contains(shard.id()));
     Assignment current = current(view.assignment(), view.config().getRangeCount());
     return new PlanningInput(view, shards, view.draining(), current, moving(view, current));
@@ -67,8 +67,8 @@ public record PlanningInput(
         && view.assignment().equals(other.view.assignment());
   }
 
-  private static List<Shard> shards(ClusterView view) {
-    List<Shard> shards = new ArrayList<>();
+  private static List<PlannedShard> shards(ClusterView view) {
+    List<PlannedShard> shards = new ArrayList<>();
     List<String> outdated = view.outdated();
     for (Member member : view.members().values()) {
       if (outdated.contains(member.getId())) {
@@ -78,7 +78,8 @@ public record PlanningInput(
       }
       try {
         // A member registered without a weight has the same share as any other.
-        shards.add(new Shard(member.getId(), Math.max(1, member.getWeight()), member.getZone()));
+        shards.add(
+            new PlannedShard(member.getId(), Math.max(1, member.getWeight()), member.getZone()));
       } catch (IllegalArgumentException e) {
         log.error("Shard {} is assigned no ranges: {}", member.getId(), e.getMessage());
       }
@@ -120,7 +121,7 @@ public record PlanningInput(
   /** Whether a shard that has ranges assigned is not live. */
   boolean hasMissingOwner() {
     return !shards.stream()
-        .map(Shard::id)
+        .map(PlannedShard::id)
         .collect(Collectors.toSet())
         .containsAll(current.load().keySet());
   }

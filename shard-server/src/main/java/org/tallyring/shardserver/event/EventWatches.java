@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.quota.Quota;
+import org.tallyring.shardserver.quota.NamespaceQuota;
 import org.tallyring.shardserver.quota.Quotas;
 
 /** Tracks the cluster-wide watches that this shard serves. Thread-safe. */
@@ -37,7 +37,7 @@ public final class EventWatches {
   private final Quotas quotas;
 
   /** Each watch, with the quota that it is charged to. */
-  private final Map<EventWatch, Quota> watches = new ConcurrentHashMap<>();
+  private final Map<EventWatch, NamespaceQuota> watches = new ConcurrentHashMap<>();
 
   /**
    * Starts following the cluster.
@@ -96,7 +96,7 @@ public final class EventWatches {
                     eventWatch.fail(Calls.toStatus(failure));
                     return;
                   }
-                  Quota quota = quotas.of(found);
+                  NamespaceQuota quota = quotas.of(found);
                   if (quota.takeWatcher(found.getLimits())) {
                     follow(eventWatch, quota);
                   } else {
@@ -107,13 +107,13 @@ public final class EventWatches {
                 failure -> eventWatch.fail(Calls.toStatus(failure))));
   }
 
-  private void follow(EventWatch eventWatch, Quota quota) {
+  private void follow(EventWatch eventWatch, NamespaceQuota quota) {
     watches.put(eventWatch, quota);
     eventWatch.follow(watch.view());
   }
 
   private void onEnded(EventWatch watcher) {
-    Quota quota = watches.remove(watcher);
+    NamespaceQuota quota = watches.remove(watcher);
     if (quota != null) {
       quota.giveBackWatcher();
     }

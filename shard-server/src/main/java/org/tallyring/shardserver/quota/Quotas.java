@@ -25,7 +25,7 @@ public final class Quotas {
   private record Report(long uid, long number, NamespaceUse use) {}
 
   private final LongSupplier nanoTime;
-  private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
+  private final Map<Long, NamespaceQuota> quotas = new ConcurrentHashMap<>();
   private final Set<Long> changed = ConcurrentHashMap.newKeySet();
   private final long process;
   private volatile SwapListener swaps = (namespace, metric, keyBytes) -> {};
@@ -57,14 +57,15 @@ public final class Quotas {
     return process;
   }
 
-  public Quota of(NamespaceDefinition namespace) {
+  public NamespaceQuota of(NamespaceDefinition namespace) {
     return of(namespace.getUid());
   }
 
-  public Quota of(long namespaceUid) {
-    Quota known = quotas.get(namespaceUid);
+  public NamespaceQuota of(long namespaceUid) {
+    NamespaceQuota known = quotas.get(namespaceUid);
     return known == null
-        ? quotas.computeIfAbsent(namespaceUid, uid -> new Quota(nanoTime, () -> changed.add(uid)))
+        ? quotas.computeIfAbsent(
+            namespaceUid, uid -> new NamespaceQuota(nanoTime, () -> changed.add(uid)))
         : known;
   }
 

@@ -245,7 +245,7 @@ final class FinalWindowCheck implements RuleCheck {
     }
 
     private Optional<IncidentChange> begin(ByteString key, WindowCounts ofKey, Interval window) {
-      Reading reading = new Reading(key, window, ofKey.count(window));
+      WindowReading reading = new WindowReading(key, window, ofKey.count(window));
       if (reading.isTooOld(windows)) {
         return Optional.empty();
       }
@@ -260,7 +260,7 @@ final class FinalWindowCheck implements RuleCheck {
         return Optional.empty();
       }
       IncidentChange change =
-          new Reading(key, window, reading.count(), OptionalLong.of(incident.getUsualCount()))
+          new WindowReading(key, window, reading.count(), OptionalLong.of(incident.getUsualCount()))
               .begin(windows, /* silent= */ false);
       return Optional.of(
           change.toBuilder()
@@ -272,7 +272,7 @@ final class FinalWindowCheck implements RuleCheck {
     private Optional<IncidentChange> advance(
         Incident incident, WindowCounts ofKey, Interval window) {
       if (rule.hasBelow()) {
-        return Optional.of(new Reading(incident.getKey(), window, ofKey.count(window)))
+        return Optional.of(new WindowReading(incident.getKey(), window, ofKey.count(window)))
             .filter(reading -> reading.count() >= rule.getBelow())
             .map(reading -> reading.end(windows, incident).build());
       }

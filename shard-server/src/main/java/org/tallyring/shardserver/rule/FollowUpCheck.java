@@ -78,7 +78,7 @@ final class FollowUpCheck implements RuleCheck {
                 downtime,
                 key -> Long.MIN_VALUE,
                 (key, ofKey) -> {
-                  Reading reading = new Reading(key, window, ofKey.count(window));
+                  WindowReading reading = new WindowReading(key, window, ofKey.count(window));
                   if (reading.count() < Rules.rearmBelow(state.getRule())) {
                     // The range reports only the end of a key's last open incident.
                     open.getOrDefault(key, List.of())

@@ -50,7 +50,8 @@ final class TotalLimitCheck implements RuleCheck {
     List<Interval> changed = changed(counts);
     ToLongFunction<Interval> totals = counts.totals(changed);
     for (Interval window : changed) {
-      Reading reading = new Reading(ByteString.EMPTY, window, totals.applyAsLong(window));
+      WindowReading reading =
+          new WindowReading(ByteString.EMPTY, window, totals.applyAsLong(window));
       Map.Entry<Long, Incident> last = incidents.lowerEntry(window.endMillis());
       if (last != null && continues(last.getValue(), window, downtime)) {
         update(last.getValue(), reading, windows).ifPresent(apply);
@@ -74,7 +75,7 @@ final class TotalLimitCheck implements RuleCheck {
           .forEach(
               incident ->
                   outcome.addChanges(
-                      new Reading(
+                      new WindowReading(
                               ByteString.EMPTY,
                               latest,
                               counts.totals(List.of(latest)).applyAsLong(latest))
@@ -93,7 +94,7 @@ final class TotalLimitCheck implements RuleCheck {
   }
 
   private static Optional<IncidentChange> update(
-      Incident incident, Reading reading, RuleWindows windows) {
+      Incident incident, WindowReading reading, RuleWindows windows) {
     if (reading.count() < Rules.rearmBelow(windows.rule())) {
       return windows.slides()
           ? Optional.empty()

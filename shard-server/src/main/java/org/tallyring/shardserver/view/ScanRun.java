@@ -105,7 +105,7 @@ final class ScanRun {
     IntPredicate isWanted = id -> wanted.isEmpty() || wanted.contains(id);
     long now = shard.clock.millis();
     if (request.getPinned()) {
-      shard.views.pinned(uid, request.getReading(), now).stream()
+      shard.views.pinned(uid, request.getPinId(), now).stream()
           .filter(moment -> isWanted.test(moment.range().getRangeId()))
           .forEach(this::plan);
     } else {
@@ -146,7 +146,7 @@ final class ScanRun {
   }
 
   private boolean hasProbesOrPins() {
-    return request.getReading() != 0 || request.getRows().getProbesCount() > 0;
+    return request.getPinId() != 0 || request.getRows().getProbesCount() > 0;
   }
 
   private boolean isMaintained() {
@@ -361,7 +361,7 @@ final class ScanRun {
       scanned.incrementAndGet();
       RangeScan evaluation = new RangeScan(scan, counts, this::checkpoint);
       if (scan.isOneRanking()
-          && request.getReading() != 0
+          && request.getPinId() != 0
           && scan.plan().getKeysCount() >= request.getRows().getK()) {
         select(new Views.Moment(owner, evaluation.view(), now));
       } else {
@@ -387,8 +387,8 @@ final class ScanRun {
   }
 
   private void select(Views.Moment moment) {
-    if (request.getReading() != 0 && !request.getPinned()) {
-      shard.views.pin(uid, request.getReading(), moment, shard.clock.millis());
+    if (request.getPinId() != 0 && !request.getPinned()) {
+      shard.views.pin(uid, request.getPinId(), moment, shard.clock.millis());
     }
     ScanGroup rows = moment.ranking().rows(request.getRows(), inRange(moment.range().getRangeId()));
     synchronized (this) {

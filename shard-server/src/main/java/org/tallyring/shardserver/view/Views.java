@@ -82,7 +82,7 @@ final class Views {
 
   private record ViewKey(Shape shape, Period period) {}
 
-  private record ReadingKey(long namespaceUid, long reading) {}
+  private record PinKey(long namespaceUid, long pinId) {}
 
   private record Share(int holders, long bytes) {}
 
@@ -139,7 +139,7 @@ final class Views {
 
   private final LongSupplier maxBytes;
 
-  /** By {@link ViewKey} and {@link ReadingKey}, least recently used first. */
+  /** By {@link ViewKey} and {@link PinKey}, least recently used first. */
   private final Map<Object, Holder> holders = new LinkedHashMap<>();
 
   private final SetMultimap<Shape, View> byShape = LinkedHashMultimap.create();
@@ -219,8 +219,8 @@ final class Views {
     }
   }
 
-  synchronized void pin(long namespaceUid, long reading, Moment moment, long nowMillis) {
-    ReadingKey key = new ReadingKey(namespaceUid, reading);
+  synchronized void pin(long namespaceUid, long pinId, Moment moment, long nowMillis) {
+    PinKey key = new PinKey(namespaceUid, pinId);
     latestPins = key;
     Moment own = new Moment(moment.range, moment.ranking, moment.asOfMillis);
     ((Pins) holders.computeIfAbsent(key, absent -> new Pins())).moments.add(own);
@@ -229,9 +229,9 @@ final class Views {
     trim();
   }
 
-  /** The moments of a reading; empty if they have been dropped. */
-  synchronized List<Moment> pinned(long namespaceUid, long reading, long nowMillis) {
-    ReadingKey key = new ReadingKey(namespaceUid, reading);
+  /** The moments of a pin id; empty if they have been dropped. */
+  synchronized List<Moment> pinned(long namespaceUid, long pinId, long nowMillis) {
+    PinKey key = new PinKey(namespaceUid, pinId);
     if (!(holders.get(key) instanceof Pins pins) || isIdle(pins, nowMillis)) {
       return List.of();
     }

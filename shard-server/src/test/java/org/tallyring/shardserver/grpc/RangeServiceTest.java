@@ -311,9 +311,9 @@ final class RangeServiceTest {
 
   @Test
   void servesLaterPagesFromTheOriginalShardAfterAMove() {
-    ScanResponse first = scans.scan(topK(1, "clicks").setReading(17).addRanges(0).build());
+    ScanResponse first = scans.scan(topK(1, "clicks").setPinId(17).addRanges(0).build());
     assertThat(rows(first)).extracting(KeyRow::getValue).containsExactly(12L);
-    ScanRequest.Builder next = topK(5, "clicks").setReading(17).setPinned(true).addRanges(0);
+    ScanRequest.Builder next = topK(5, "clicks").setPinId(17).setPinned(true).addRanges(0);
     next.getRowsBuilder().setAfter(rows(first).get(0));
 
     cluster.assign(0, ShardCluster.SECOND);
@@ -325,19 +325,19 @@ final class RangeServiceTest {
     ScanServiceBlockingStub newOwner =
         ScanServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.SECOND));
     assertThat(newOwner.scan(next.build()).getRangesList()).isEmpty();
-    assertThat(scans.scan(next.setReading(18).clearRanges().build()).getRangesList()).isEmpty();
+    assertThat(scans.scan(next.setPinId(18).clearRanges().build()).getRangesList()).isEmpty();
   }
 
   @Test
   void pinsTheRankingOfNamedKeysButNeverReusesItForAFirstPage() {
-    ScanRequest.Builder start = topK(1, "clicks").setReading(17).addRanges(0);
+    ScanRequest.Builder start = topK(1, "clicks").setPinId(17).addRanges(0);
     start.getPlanBuilder().addKeys(key(0)).addKeys(key("default", 0, 2));
     ScanRequest.Builder next = start.clone().setPinned(true);
     next.getRowsBuilder().setAfter(rows(scans.scan(start.build())).get(0));
 
     record("clicks", "clicks", "clicks");
 
-    assertThat(rows(scans.scan(start.setReading(19).build())))
+    assertThat(rows(scans.scan(start.setPinId(19).build())))
         .extracting(KeyRow::getValue)
         .containsExactly(13L);
     assertThat(rows(scans.scan(next.build()))).extracting(KeyRow::getValue).containsExactly(10L);
@@ -359,7 +359,7 @@ final class RangeServiceTest {
     assertThat(
             List.of(
                 lookup("guesses"),
-                topK(5, "guesses").setReading(17).build(),
+                topK(5, "guesses").setPinId(17).build(),
                 topK(5, "clicks", "guesses").build()))
         .extracting(request -> scans.scan(request).getQuality().getStandardError())
         .containsOnly(error);

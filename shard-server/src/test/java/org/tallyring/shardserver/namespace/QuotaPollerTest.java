@@ -20,7 +20,7 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.quota.Quota;
+import org.tallyring.shardserver.quota.NamespaceQuota;
 import org.tallyring.shardserver.quota.Quotas;
 
 final class QuotaPollerTest {
@@ -109,19 +109,20 @@ final class QuotaPollerTest {
 
   @Test
   void aHundredShardsMakeUnder200CallsPerSecond() {
-    List<Quota> quotas = IntStream.range(0, 100).mapToObj(i -> start("s" + i).of(1)).toList();
+    List<NamespaceQuota> quotas =
+        IntStream.range(0, 100).mapToObj(i -> start("s" + i).of(1)).toList();
     controller = "s42";
     poll();
     assertThat(calls).as("without limits").isZero();
 
     limit(1);
     for (long bytes = 1; bytes <= 3; bytes++) {
-      for (Quota quota : quotas) {
+      for (NamespaceQuota quota : quotas) {
         quota.holdMemory("range", bytes);
       }
       poll();
       assertThat(calls).isEqualTo(198);
-      assertThat(quotas).extracting(Quota::memory).containsOnly(100 * bytes);
+      assertThat(quotas).extracting(NamespaceQuota::memory).containsOnly(100 * bytes);
     }
     poll();
     assertThat(calls).as("without changes").isEqualTo(99);

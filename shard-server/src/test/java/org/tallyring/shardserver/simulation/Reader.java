@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.merge.RangePart;
-import org.tallyring.aggregator.merge.Ranking;
+import org.tallyring.aggregator.merge.RankedCounts;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.ErrorReason;
@@ -140,7 +140,7 @@ final class Reader {
     if (!open.covered() || !open.coverage().isComplete()) {
       return 0;
     }
-    Ranking ranking = open.topK().ranking();
+    RankedCounts ranking = open.topK().ranking();
     boolean hasFloor = open.topK().floor() != RangePart.NO_FLOOR;
     trace.count(hasFloor ? FLOORS : RANKINGS);
     Map<String, Long> ranked = new HashMap<>();

@@ -24,7 +24,7 @@ import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.Permission;
@@ -54,14 +54,14 @@ public final class EventsResource {
 
   private final Cluster cluster;
   private final RecordCalls calls;
-  private final NamespaceDirectory namespaces;
+  private final NamespaceCache namespaces;
   private final Authenticator authenticator;
   private final MeterRegistry registry;
 
   public EventsResource(
       Cluster cluster,
       RecordCalls calls,
-      NamespaceDirectory namespaces,
+      NamespaceCache namespaces,
       Authenticator authenticator,
       MeterRegistry registry) {
     this.cluster = cluster;

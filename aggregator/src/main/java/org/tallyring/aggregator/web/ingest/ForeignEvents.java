@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.mapping.AmountParser;
-import org.tallyring.mapping.Columns;
+import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.MappingException;
@@ -72,7 +72,7 @@ final class ForeignEvents {
   /** By the default fields of a kind of object. */
   private final Map<Map<String, String>, Mapping> mappings = new HashMap<>();
 
-  private record Mapping(Columns columns, JsonEvents reader, RowParser parser) {}
+  private record Mapping(InputColumns columns, JsonEvents reader, RowParser parser) {}
 
   ForeignEvents(Parameters parameters, Metrics metrics) {
     this.metrics = metrics;
@@ -168,7 +168,7 @@ final class ForeignEvents {
    * Returns the object with an event's quota, or null. Unless the parameter names one, nested
    * fields, mapped amounts and the columns of a changed row are the sender's data.
    */
-  private @Nullable JsonNode quotaFields(JsonNode event, Columns columns) {
+  private @Nullable JsonNode quotaFields(JsonNode event, InputColumns columns) {
     String path = parameters.text("quota");
     if (path != null) {
       return path.equals("none") ? null : event.at("/" + path.replace('.', '/'));
@@ -209,7 +209,7 @@ final class ForeignEvents {
     if (metric != null) {
       options.remove("metric_column");
     }
-    Columns columns = MappingOptions.parse(options, name -> name);
+    InputColumns columns = MappingOptions.parse(options, name -> name);
     String timeFormat = parameters.text("time_format");
     return new Mapping(
         columns,

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.mapping.Row;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
@@ -31,7 +31,7 @@ final class MappedEvents implements RowParser.Sink {
   }
 
   @Override
-  public boolean accept(Row row) {
+  public boolean accept(InputRow row) {
     Increment.Builder increment =
         Increment.newBuilder()
             .setKey(ByteString.copyFrom(row.key()))
@@ -50,8 +50,9 @@ final class MappedEvents implements RowParser.Sink {
     return true;
   }
 
-  private Increment.Builder withAmounts(Increment.Builder increment, List<Row.Amount> amounts) {
-    Row.Amount first = amounts.get(0);
+  private Increment.Builder withAmounts(
+      Increment.Builder increment, List<InputRow.Amount> amounts) {
+    InputRow.Amount first = amounts.get(0);
     if (quota != null && amounts.size() > 1) {
       throw EventsDocument.bad(
           ErrorReason.ERROR_REASON_BAD_QUOTA,

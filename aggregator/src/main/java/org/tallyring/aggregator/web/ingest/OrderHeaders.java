@@ -5,7 +5,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -42,8 +42,7 @@ final class OrderHeaders {
   /**
    * Sets the headers if the definitions arrive before the response, which does not wait for them.
    */
-  static void add(
-      ServiceRequestContext context, RecordRequest request, NamespaceDirectory namespaces) {
+  static void add(ServiceRequestContext context, RecordRequest request, NamespaceCache namespaces) {
     Set<String> valued = new HashSet<>();
     Set<String> subtracted = new HashSet<>();
     for (Increment increment : request.getIncrementsList()) {

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 import org.tallyring.topology.ring.Placement;
 
 /**
@@ -76,7 +76,7 @@ public final class AssignmentPlanner {
   private AssignmentPlanner() {}
 
   /** Plans without draining any shard; see {@link #plan(Collection, Set, Assignment)}. */
-  public static AssignmentPlan plan(Collection<Shard> members, Assignment current) {
+  public static AssignmentPlan plan(Collection<PlannedShard> members, Assignment current) {
     return plan(members, Set.of(), current);
   }
 
@@ -90,8 +90,8 @@ public final class AssignmentPlanner {
    * @throws IllegalArgumentException if two members have the same id
    */
   public static AssignmentPlan plan(
-      Collection<Shard> members, Set<String> draining, Assignment current) {
-    Set<String> alive = members.stream().map(Shard::id).collect(Collectors.toSet());
+      Collection<PlannedShard> members, Set<String> draining, Assignment current) {
+    Set<String> alive = members.stream().map(PlannedShard::id).collect(Collectors.toSet());
     Assignment target =
         alive.isEmpty()
             ? Assignment.empty(current.rangeCount())
@@ -109,7 +109,7 @@ public final class AssignmentPlanner {
    * @throws IllegalArgumentException if the loads cover a different number of ranges
    */
   public static AssignmentPlan spread(
-      Collection<Shard> members,
+      Collection<PlannedShard> members,
       Set<String> draining,
       Assignment current,
       RangeLoads loads,
@@ -123,7 +123,7 @@ public final class AssignmentPlanner {
               + current.rangeCount()
               + ", as assigned)");
     }
-    List<Shard> eligible = eligible(members, draining);
+    List<PlannedShard> eligible = eligible(members, draining);
     return eligible.isEmpty()
         ? new AssignmentPlan(current, List.of())
         : new Spreading(eligible, current, loads).plan(tolerancePercent, maxMoves);
@@ -135,8 +135,8 @@ public final class AssignmentPlanner {
    * its standby without any preference in the planner, and has one outside its owner's zone.
    */
   public static Set<Integer> standbys(
-      Collection<Shard> members, Set<String> draining, Assignment current, String shardId) {
-    Set<String> alive = members.stream().map(Shard::id).collect(Collectors.toSet());
+      Collection<PlannedShard> members, Set<String> draining, Assignment current, String shardId) {
+    Set<String> alive = members.stream().map(PlannedShard::id).collect(Collectors.toSet());
     if (!alive.contains(shardId)) {
       return Set.of();
     }
@@ -147,7 +147,7 @@ public final class AssignmentPlanner {
             .filter(shard -> !shard.zone().isEmpty())
             .collect(
                 Collectors.groupingBy(
-                    Shard::zone, Collectors.mapping(Shard::id, Collectors.toSet())))
+                    PlannedShard::zone, Collectors.mapping(PlannedShard::id, Collectors.toSet())))
             .values());
     failures.removeIf(failed -> failed.contains(shardId));
     Set<Integer> ranges = new TreeSet<>();
@@ -162,11 +162,12 @@ public final class AssignmentPlanner {
     return ranges;
   }
 
-  private static List<Shard> eligible(Collection<Shard> members, Set<String> draining) {
+  private static List<PlannedShard> eligible(
+      Collection<PlannedShard> members, Set<String> draining) {
     return members.stream().filter(shard -> !draining.contains(shard.id())).toList();
   }
 
-  private static Placement kept(Collection<Shard> members, Assignment current) {
+  private static Placement kept(Collection<PlannedShard> members, Assignment current) {
     Placement placement = new Placement(members, current.rangeCount());
     for (int range = 0; range < current.rangeCount(); range++) {
       placement.keep(range, current.toList().get(range));

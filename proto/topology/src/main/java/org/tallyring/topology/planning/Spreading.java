@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
-import org.tallyring.topology.ring.Quota;
+import org.tallyring.topology.assignment.PlannedShard;
+import org.tallyring.topology.ring.RangeShares;
 
 /**
  * Spreads hot ranges greedily. Each round takes the shards with the highest and the lowest load per
@@ -37,27 +37,27 @@ final class Spreading {
   /** The ranges that two shards give up; {@code light} is {@link #NONE} for a one-way move. */
   private record Exchange(int heavy, int light, long higherLoad) {}
 
-  private final List<Shard> shards;
+  private final List<PlannedShard> shards;
   private final RangeLoads loads;
   private final Assignment current;
   private final List<List<Integer>> rangesOf = new ArrayList<>();
-  private final Quota[] quotas;
+  private final RangeShares[] quotas;
   private final long[] costs;
   private final long average;
   private final Set<Integer> moved = new HashSet<>();
   private final List<String> owners;
 
-  Spreading(Collection<Shard> eligible, Assignment current, RangeLoads loads) {
-    this.shards = eligible.stream().sorted(Comparator.comparing(Shard::id)).toList();
+  Spreading(Collection<PlannedShard> eligible, Assignment current, RangeLoads loads) {
+    this.shards = eligible.stream().sorted(Comparator.comparing(PlannedShard::id)).toList();
     this.loads = loads;
     this.current = current;
     this.owners = new ArrayList<>(current.toList());
-    long totalWeight = shards.stream().mapToLong(Shard::weight).sum();
-    quotas = new Quota[shards.size()];
+    long totalWeight = shards.stream().mapToLong(PlannedShard::weight).sum();
+    quotas = new RangeShares[shards.size()];
     costs = new long[shards.size()];
     long total = 0;
     for (int i = 0; i < shards.size(); i++) {
-      quotas[i] = new Quota(current.rangeCount(), shards.get(i).weight(), totalWeight);
+      quotas[i] = new RangeShares(current.rangeCount(), shards.get(i).weight(), totalWeight);
       rangesOf.add(new ArrayList<>(current.rangesOf(shards.get(i).id())));
       costs[i] = rangesOf.get(i).stream().mapToLong(loads::costOf).sum();
       total += costs[i];

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntPredicate;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 /**
  * A consistent hash ring: each shard has many points on a circle of 64-bit numbers, and a range
@@ -56,9 +56,10 @@ public final class HashRing {
    *
    * @throws IllegalArgumentException if two shards have the same id
    */
-  public HashRing(Collection<Shard> members) {
-    List<Shard> sorted = members.stream().sorted(Comparator.comparing(Shard::id)).toList();
-    shards = sorted.stream().map(Shard::id).toList();
+  public HashRing(Collection<PlannedShard> members) {
+    List<PlannedShard> sorted =
+        members.stream().sorted(Comparator.comparing(PlannedShard::id)).toList();
+    shards = sorted.stream().map(PlannedShard::id).toList();
     List<Point> points = new ArrayList<>();
     for (int shard = 0; shard < sorted.size(); shard++) {
       String id = shards.get(shard);

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 /**
  * Places ranges on shards: the ring gives the order of preference, and quotas limit each shard.
@@ -25,7 +25,7 @@ public final class Placement {
   private static final int NONE = -1;
 
   private final HashRing ring;
-  private final Quota[] quotas;
+  private final RangeShares[] quotas;
   private final int[] ownerOf;
   private final int[] load;
   private final Map<Integer, long[]> distancesTo;
@@ -36,24 +36,24 @@ public final class Placement {
    * @param shards the shards that may own ranges; at least one
    * @throws IllegalArgumentException if there is no shard, or two have the same id
    */
-  public Placement(Collection<Shard> shards, int rangeCount) {
+  public Placement(Collection<PlannedShard> shards, int rangeCount) {
     if (shards.isEmpty()) {
       throw new IllegalArgumentException("shards: none (expected: at least one)");
     }
     ring = new HashRing(shards);
     distancesTo = new HashMap<>();
-    long totalWeight = shards.stream().mapToLong(Shard::weight).sum();
+    long totalWeight = shards.stream().mapToLong(PlannedShard::weight).sum();
     quotas =
         shards.stream()
-            .sorted(Comparator.comparing(Shard::id))
-            .map(shard -> new Quota(rangeCount, shard.weight(), totalWeight))
-            .toArray(Quota[]::new);
+            .sorted(Comparator.comparing(PlannedShard::id))
+            .map(shard -> new RangeShares(rangeCount, shard.weight(), totalWeight))
+            .toArray(RangeShares[]::new);
     ownerOf = new int[rangeCount];
     Arrays.fill(ownerOf, NONE);
     load = new int[quotas.length];
   }
 
-  private Placement(Placement original, Quota[] quotas) {
+  private Placement(Placement original, RangeShares[] quotas) {
     this.quotas = quotas;
     ring = original.ring;
     distancesTo = original.distancesTo;
@@ -76,8 +76,8 @@ public final class Placement {
         new Placement(
             this,
             Arrays.stream(weights)
-                .mapToObj(weight -> new Quota(ownerOf.length, weight, totalWeight))
-                .toArray(Quota[]::new));
+                .mapToObj(weight -> new RangeShares(ownerOf.length, weight, totalWeight))
+                .toArray(RangeShares[]::new));
     for (int range = 0; range < ownerOf.length; range++) {
       if (ownerOf[range] != NONE && weights[ownerOf[range]] == 0) {
         copy.load[ownerOf[range]] = 0;

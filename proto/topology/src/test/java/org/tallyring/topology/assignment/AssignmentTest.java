@@ -70,13 +70,13 @@ final class AssignmentTest {
 
   @Test
   void shardRejectsAnInvalidNameOrWeight() {
-    assertThatThrownBy(() -> new Shard("", 1, ""))
+    assertThatThrownBy(() -> new PlannedShard("", 1, ""))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shard: \"\" (expected: [a-z0-9][a-z0-9_-]{0,63})");
-    assertThatThrownBy(() -> new Shard("a", 0, ""))
+    assertThatThrownBy(() -> new PlannedShard("a", 0, ""))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("weight: 0 (expected: 1..100)");
-    assertThatThrownBy(() -> new Shard("a", 101, ""))
+    assertThatThrownBy(() -> new PlannedShard("a", 101, ""))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("weight: 101 (expected: 1..100)");
   }

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 final class AssignmentPlannerTest {
 
   private static final Assignment NEW_CLUSTER = Assignment.empty(64);
 
-  private static List<Shard> shards(String... ids) {
-    return Arrays.stream(ids).map(id -> new Shard(id, 1, "")).toList();
+  private static List<PlannedShard> shards(String... ids) {
+    return Arrays.stream(ids).map(id -> new PlannedShard(id, 1, "")).toList();
   }
 
   private static Assignment planned(String... ids) {
@@ -116,7 +116,10 @@ final class AssignmentPlannerTest {
   void twiceTheWeightIsTwiceTheRanges() {
     AssignmentPlan plan =
         AssignmentPlanner.plan(
-            List.of(new Shard("big", 2, ""), new Shard("a", 1, ""), new Shard("b", 1, "")),
+            List.of(
+                new PlannedShard("big", 2, ""),
+                new PlannedShard("a", 1, ""),
+                new PlannedShard("b", 1, "")),
             NEW_CLUSTER);
     assertThat(plan.target().load())
         .containsEntry("big", 32)
@@ -127,7 +130,7 @@ final class AssignmentPlannerTest {
   @Test
   void toleratesAnImbalanceWithinTheBound() {
     // The share is 12.8 and the bound is 15.
-    List<Shard> five = shards("a", "b", "c", "d", "e");
+    List<PlannedShard> five = shards("a", "b", "c", "d", "e");
     Assignment within = Assignment.of(owners(15, "a", 13, "b", 12, "c", 12, "d", 12, "e"));
     assertThat(AssignmentPlanner.plan(five, within).moves()).isEmpty();
 

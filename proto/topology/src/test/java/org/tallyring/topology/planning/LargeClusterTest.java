@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 /** Plans for 1,000 shards and the maximum number of ranges. It prints the times. */
 final class LargeClusterTest {
@@ -18,8 +18,8 @@ final class LargeClusterTest {
   private static final int SHARDS = 1_000;
   private static final int RANGES = 16_384;
 
-  private static List<Shard> shards(int from, int to) {
-    return IntStream.range(from, to).mapToObj(i -> new Shard("shard-" + i, 1, "")).toList();
+  private static List<PlannedShard> shards(int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> new PlannedShard("shard-" + i, 1, "")).toList();
   }
 
   private static AssignmentPlan timed(String scenario, Supplier<AssignmentPlan> planning) {
@@ -42,7 +42,7 @@ final class LargeClusterTest {
 
   @Test
   void aThousandShardsStayBalancedAndMoveLittle() {
-    List<Shard> all = shards(0, SHARDS);
+    List<PlannedShard> all = shards(0, SHARDS);
     Assignment first =
         timed("a new cluster", () -> AssignmentPlanner.plan(all, Assignment.empty(RANGES)))
             .target();

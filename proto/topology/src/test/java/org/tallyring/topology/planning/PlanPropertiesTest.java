@@ -25,8 +25,8 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
-import org.tallyring.topology.ring.Quota;
+import org.tallyring.topology.assignment.PlannedShard;
+import org.tallyring.topology.ring.RangeShares;
 
 /** Tests the guarantees of {@link AssignmentPlanner} over random histories of joins and leaves. */
 @AddLifecycleHook(
@@ -48,7 +48,7 @@ final class PlanPropertiesTest {
 
   /** A simulated cluster. Each step names a shard, which joins, or leaves if it is a member. */
   private static final class Cluster {
-    private final SortedMap<String, Shard> members = new TreeMap<>();
+    private final SortedMap<String, PlannedShard> members = new TreeMap<>();
     private Assignment assignment;
 
     Cluster(int rangeCount) {
@@ -59,7 +59,7 @@ final class PlanPropertiesTest {
     AssignmentPlan step(int shard, int weight) {
       String id = "shard-" + shard;
       if (members.remove(id) == null) {
-        members.put(id, new Shard(id, weight, ""));
+        members.put(id, new PlannedShard(id, weight, ""));
       }
       return plan();
     }
@@ -71,10 +71,10 @@ final class PlanPropertiesTest {
     }
   }
 
-  private static void assertWithinBounds(Collection<Shard> members, Assignment assignment) {
-    long totalWeight = members.stream().mapToLong(Shard::weight).sum();
-    for (Shard shard : members) {
-      Quota quota = new Quota(assignment.rangeCount(), shard.weight(), totalWeight);
+  private static void assertWithinBounds(Collection<PlannedShard> members, Assignment assignment) {
+    long totalWeight = members.stream().mapToLong(PlannedShard::weight).sum();
+    for (PlannedShard shard : members) {
+      RangeShares quota = new RangeShares(assignment.rangeCount(), shard.weight(), totalWeight);
       int bound =
           (int) Math.ceil(assignment.rangeCount() * (double) shard.weight() / totalWeight * 1.1);
       assertThat(assignment.rangesOf(shard.id()).size())
@@ -123,11 +123,11 @@ final class PlanPropertiesTest {
     cluster.step(98, 1);
     cluster.step(99, 1);
     history.forEach(shard -> cluster.step(shard, 1));
-    List<Shard> members = List.copyOf(cluster.members.values());
+    List<PlannedShard> members = List.copyOf(cluster.members.values());
     Assignment before = cluster.assignment;
     List<String> expected = new ArrayList<>(before.toList());
     int standbys = 0;
-    for (Shard shard : members) {
+    for (PlannedShard shard : members) {
       for (int range : AssignmentPlanner.standbys(members, Set.of(), before, shard.id())) {
         standbys++;
         if (before.toList().get(range).equals("shard-99")) {
@@ -150,14 +150,14 @@ final class PlanPropertiesTest {
   void everyRangeHasAStandbyInAnotherZone(
       @ForAll @IntRange(min = 2, max = 9) int shards,
       @ForAll @IntRange(min = 2, max = 4) int zones) {
-    Map<String, Shard> members = new TreeMap<>();
+    Map<String, PlannedShard> members = new TreeMap<>();
     for (int i = 0; i < shards; i++) {
-      members.put("shard-" + i, new Shard("shard-" + i, 1, "zone-" + i % zones));
+      members.put("shard-" + i, new PlannedShard("shard-" + i, 1, "zone-" + i % zones));
     }
     Assignment assignment = AssignmentPlanner.plan(members.values(), Assignment.empty(64)).target();
 
     Set<Integer> covered = new HashSet<>();
-    for (Shard shard : members.values()) {
+    for (PlannedShard shard : members.values()) {
       AssignmentPlanner.standbys(members.values(), Set.of(), assignment, shard.id()).stream()
           .filter(
               range ->
@@ -194,8 +194,8 @@ final class PlanPropertiesTest {
       @ForAll @IntRange(max = 9) int bits,
       @ForAll @Size(max = 20) List<@IntRange(max = 30) Integer> before,
       @ForAll @Size(min = 1, max = 20) List<@IntRange(max = 30) Integer> after) {
-    List<Shard> later =
-        after.stream().distinct().map(shard -> new Shard("shard-" + shard, 1, "")).toList();
+    List<PlannedShard> later =
+        after.stream().distinct().map(shard -> new PlannedShard("shard-" + shard, 1, "")).toList();
     Cluster cluster = new Cluster(1 << bits);
     before.forEach(shard -> cluster.step(shard, 1));
     AssignmentPlan plan = AssignmentPlanner.plan(later, cluster.assignment);
@@ -209,9 +209,9 @@ final class PlanPropertiesTest {
       @ForAll @Size(min = 1, max = 8) List<@IntRange(min = 1, max = 10) Integer> weights,
       @ForAll long seed) {
     Random random = new Random(seed);
-    List<Shard> members = new ArrayList<>();
+    List<PlannedShard> members = new ArrayList<>();
     for (int i = 0; i < weights.size(); i++) {
-      members.add(new Shard("shard-" + i, weights.get(i), ""));
+      members.add(new PlannedShard("shard-" + i, weights.get(i), ""));
     }
     List<String> owners = new ArrayList<>();
     int candidates = 1 + random.nextInt(2 * weights.size());
@@ -239,7 +239,7 @@ final class PlanPropertiesTest {
     history.forEach(shard -> cluster.step(shard, 1 + shard % 3));
     Assignment before = cluster.assignment;
     AssignmentPlan plan = cluster.step(99, 2);
-    List<Shard> shuffled = new ArrayList<>(cluster.members.values());
+    List<PlannedShard> shuffled = new ArrayList<>(cluster.members.values());
     Collections.shuffle(shuffled, new Random(seed));
     assertThat(AssignmentPlanner.plan(shuffled, before)).isEqualTo(plan);
   }

@@ -12,13 +12,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 /** Tests executing a plan in steps, each planned from scratch by a stateless controller. */
 final class PlanStepsTest {
 
-  private static List<Shard> shards(int count) {
-    return IntStream.range(0, count).mapToObj(i -> new Shard("shard-" + i, 1, "")).toList();
+  private static List<PlannedShard> shards(int count) {
+    return IntStream.range(0, count).mapToObj(i -> new PlannedShard("shard-" + i, 1, "")).toList();
   }
 
   private static Assignment assigned(int shards, int rangeCount) {
@@ -27,7 +27,7 @@ final class PlanStepsTest {
 
   /** Plans and executes steps until none is left; every move completes before the next step. */
   private static List<Move> moves(
-      List<Shard> members, Set<String> draining, Assignment before, int maxConcurrent) {
+      List<PlannedShard> members, Set<String> draining, Assignment before, int maxConcurrent) {
     List<Move> moves = new ArrayList<>();
     Assignment current = before;
     while (true) {

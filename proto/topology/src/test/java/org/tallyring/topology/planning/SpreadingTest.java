@@ -15,27 +15,31 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 /** Tests that hot ranges are spread only when it lowers the load, and within the quotas. */
 final class SpreadingTest {
 
   private static final int EAGER = AssignmentPlanner.TOLERANCE_PERCENT_WHEN_ASKED;
 
-  private static List<Shard> shards(List<Integer> weights) {
-    List<Shard> shards = new ArrayList<>();
+  private static List<PlannedShard> shards(List<Integer> weights) {
+    List<PlannedShard> shards = new ArrayList<>();
     for (int i = 0; i < weights.size(); i++) {
-      shards.add(new Shard("shard-" + i, weights.get(i), ""));
+      shards.add(new PlannedShard("shard-" + i, weights.get(i), ""));
     }
     return shards;
   }
 
-  private static Assignment assigned(List<Shard> shards, int rangeCount) {
+  private static Assignment assigned(List<PlannedShard> shards, int rangeCount) {
     return AssignmentPlanner.plan(shards, Assignment.empty(rangeCount)).target();
   }
 
   private static AssignmentPlan spread(
-      List<Shard> shards, Assignment current, long[] rates, int tolerancePercent, int maxMoves) {
+      List<PlannedShard> shards,
+      Assignment current,
+      long[] rates,
+      int tolerancePercent,
+      int maxMoves) {
     return AssignmentPlanner.spread(
         shards,
         Set.of(),
@@ -45,13 +49,13 @@ final class SpreadingTest {
         maxMoves);
   }
 
-  private static long rateOf(Assignment assignment, Shard shard, long[] rates) {
+  private static long rateOf(Assignment assignment, PlannedShard shard, long[] rates) {
     return assignment.rangesOf(shard.id()).stream().mapToLong(range -> rates[range]).sum();
   }
 
   @Test
   void separatesTwoHotRangesByAnExchange() {
-    List<Shard> shards = shards(List.of(1, 1));
+    List<PlannedShard> shards = shards(List.of(1, 1));
     Assignment current = assigned(shards, 16);
     long[] rates = new long[16];
     Arrays.fill(rates, 10_000);
@@ -69,7 +73,7 @@ final class SpreadingTest {
 
   @Test
   void aRangeThatIsHeavierThanAShareStaysWhereItIs() {
-    List<Shard> shards = shards(List.of(1, 1, 1));
+    List<PlannedShard> shards = shards(List.of(1, 1, 1));
     Assignment current = assigned(shards, 16);
     long[] rates = new long[16];
     Arrays.fill(rates, 100);
@@ -80,7 +84,7 @@ final class SpreadingTest {
 
   @Test
   void movesNothingInAnIdleCluster() {
-    List<Shard> shards = shards(List.of(1, 1));
+    List<PlannedShard> shards = shards(List.of(1, 1));
     Assignment current = assigned(shards, 16);
     long[] rates = new long[16];
     current.rangesOf("shard-0").forEach(range -> rates[range] = 100);
@@ -99,7 +103,7 @@ final class SpreadingTest {
 
   @Test
   void drainingShardReceivesNoRanges() {
-    List<Shard> shards = shards(List.of(1, 1, 1));
+    List<PlannedShard> shards = shards(List.of(1, 1, 1));
     Assignment current =
         AssignmentPlanner.plan(shards, Set.of("shard-2"), Assignment.empty(16)).target();
     long[] rates = new long[16];
@@ -113,7 +117,7 @@ final class SpreadingTest {
 
   @Test
   void rejectsLoadsWithADifferentRangeCount() {
-    List<Shard> shards = shards(List.of(1));
+    List<PlannedShard> shards = shards(List.of(1));
     assertThatThrownBy(() -> spread(shards, assigned(shards, 16), new long[8], EAGER, 8))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("loads: 8 ranges (expected: 16, as assigned)");
@@ -128,7 +132,7 @@ final class SpreadingTest {
       @ForAll @IntRange(min = 1, max = 9) int maxMoves,
       @ForAll long seed) {
     Random random = new Random(seed);
-    List<Shard> shards = shards(weights);
+    List<PlannedShard> shards = shards(weights);
     Assignment current = assigned(shards, 1 << bits);
     long[] rates = new long[1 << bits];
     Arrays.setAll(rates, range -> (long) (1_000 / (random.nextDouble() + 0.001)));
@@ -156,7 +160,7 @@ final class SpreadingTest {
    * The load per weight of each shard, highest first. Its lexicographic order cannot decrease
    * forever.
    */
-  private static double[] loads(List<Shard> shards, Assignment assignment, long[] rates) {
+  private static double[] loads(List<PlannedShard> shards, Assignment assignment, long[] rates) {
     return shards.stream()
         .map(shard -> rateOf(assignment, shard, rates) / (double) shard.weight())
         .sorted(Comparator.reverseOrder())

@@ -12,12 +12,14 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 final class HashRingTest {
 
-  private static List<Shard> shards(int count) {
-    return IntStream.range(0, count).mapToObj(i -> new Shard("shard-" + i, 1 + i % 3, "")).toList();
+  private static List<PlannedShard> shards(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> new PlannedShard("shard-" + i, 1 + i % 3, ""))
+        .toList();
   }
 
   private static String ownerOf(HashRing ring, long position) {
@@ -39,7 +41,7 @@ final class HashRingTest {
       @ForAll @IntRange(min = 1, max = 20) int count,
       @ForAll List<Long> positions,
       @ForAll long seed) {
-    List<Shard> shuffled = new ArrayList<>(shards(count));
+    List<PlannedShard> shuffled = new ArrayList<>(shards(count));
     Collections.shuffle(shuffled, new Random(seed));
     HashRing ring = new HashRing(shards(count));
     HashRing other = new HashRing(shuffled);
@@ -89,7 +91,7 @@ final class HashRingTest {
 
   @Test
   void sharesOfTheRingAreProportionalToWeights() {
-    List<Shard> shards = shards(9);
+    List<PlannedShard> shards = shards(9);
     HashRing ring = new HashRing(shards);
     int[] hits = new int[9];
     Random random = new Random(1);
@@ -106,7 +108,9 @@ final class HashRingTest {
 
   @Test
   void rejectsDuplicateShardIds() {
-    assertThatThrownBy(() -> new HashRing(List.of(new Shard("a", 1, "x"), new Shard("a", 2, "y"))))
+    assertThatThrownBy(
+            () ->
+                new HashRing(List.of(new PlannedShard("a", 1, "x"), new PlannedShard("a", 2, "y"))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shard: a twice (expected: distinct ids)");
   }

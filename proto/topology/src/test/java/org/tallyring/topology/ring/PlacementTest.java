@@ -14,19 +14,19 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
-import org.tallyring.topology.assignment.Shard;
+import org.tallyring.topology.assignment.PlannedShard;
 
 final class PlacementTest {
 
-  private static List<Shard> shards(List<Integer> weights) {
+  private static List<PlannedShard> shards(List<Integer> weights) {
     return IntStream.range(0, weights.size())
-        .mapToObj(i -> new Shard("shard-" + i, weights.get(i), ""))
+        .mapToObj(i -> new PlannedShard("shard-" + i, weights.get(i), ""))
         .toList();
   }
 
-  private static Quota quota(List<Integer> weights, int shard, int rangeCount) {
+  private static RangeShares quota(List<Integer> weights, int shard, int rangeCount) {
     long total = weights.stream().mapToLong(Integer::longValue).sum();
-    return new Quota(rangeCount, weights.get(shard), total);
+    return new RangeShares(rangeCount, weights.get(shard), total);
   }
 
   @Property(tries = 200)
@@ -59,7 +59,7 @@ final class PlacementTest {
     placement.even();
     Assignment evened = placement.toAssignment();
     for (int shard = 0; shard < weights.size(); shard++) {
-      Quota quota = quota(weights, shard, 1 << bits);
+      RangeShares quota = quota(weights, shard, 1 << bits);
       assertThat(evened.load().getOrDefault("shard-" + shard, 0))
           .isBetween(quota.least(), quota.bound());
     }
@@ -67,7 +67,7 @@ final class PlacementTest {
 
   @Test
   void aRangeGoesToTheFirstShardOnTheRingWhileThatHasRoom() {
-    List<Shard> shards = shards(List.of(1, 1, 1, 1));
+    List<PlannedShard> shards = shards(List.of(1, 1, 1, 1));
     HashRing ring = new HashRing(shards);
     for (int range = 0; range < 64; range++) {
       Placement placement = new Placement(shards, 64);
@@ -79,7 +79,7 @@ final class PlacementTest {
 
   @Test
   void skipsAFullShard() {
-    List<Shard> shards = shards(List.of(1, 1));
+    List<PlannedShard> shards = shards(List.of(1, 1));
     HashRing ring = new HashRing(shards);
     List<Integer> ranges = new ArrayList<>(IntStream.range(0, 64).boxed().toList());
     Collections.sort(

@@ -26,7 +26,7 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.range.HeldNamespace;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.history.HistoryFileWriter;
@@ -84,13 +84,13 @@ public final class EngineHistory {
    *
    * @param newFile called on the thread that writes the snapshot
    */
-  public Checkpoint checkpoint(int maxChunkBytes, Supplier<HistoryFileWriter> newFile) {
-    return new Checkpoint(state, maxChunkBytes, newFile);
+  public RangeCheckpoint checkpoint(int maxChunkBytes, Supplier<HistoryFileWriter> newFile) {
+    return new RangeCheckpoint(state, maxChunkBytes, newFile);
   }
 
   /** Captures a snapshot that references the current files and writes none. */
-  public Checkpoint view(int maxChunkBytes) {
-    return new Checkpoint(state, maxChunkBytes, null);
+  public RangeCheckpoint view(int maxChunkBytes) {
+    return new RangeCheckpoint(state, maxChunkBytes, null);
   }
 
   /** The ids of the history files that the state references. */

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
@@ -51,7 +51,8 @@ public final class EngineSnapshots {
    */
   public StateDifferences differencesOf(
       List<byte[]> stored, int maxChunkBytes, int maxDifferences) {
-    return SnapshotReader.isSame(stored, new Checkpoint(state, maxChunkBytes, null).cut().write())
+    return SnapshotReader.isSame(
+            stored, new RangeCheckpoint(state, maxChunkBytes, null).cut().write())
         ? StateDifferences.NONE
         : StateComparison.compare(
             SnapshotReader.read(state.rangeId, stored, state.history.files()),
@@ -80,6 +81,6 @@ public final class EngineSnapshots {
       return null;
     }
     state.namespaces.evictor().store(namespace);
-    return new Checkpoint(state, namespace, maxChunkBytes).cut();
+    return new RangeCheckpoint(state, namespace, maxChunkBytes).cut();
   }
 }

@@ -14,7 +14,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.InMemoryHistory;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -42,7 +42,7 @@ final class FlushingEngine {
   private final Random random;
   private long lastFile;
   private long idleAtMillis;
-  private @Nullable Checkpoint open;
+  private @Nullable RangeCheckpoint open;
   private @Nullable List<byte[]> written;
   private final List<JournalEntry> sinceCut = new ArrayList<>();
 
@@ -129,18 +129,18 @@ final class FlushingEngine {
 
   /** As {@link #flush}, for an erasure. */
   void purge() {
-    Checkpoint checkpoint = cut(true);
+    RangeCheckpoint checkpoint = cut(true);
     checkpoint.purge();
     end(checkpoint, checkpoint.cut().write(), false);
   }
 
   /** Flushes, and continues from the snapshot. */
   void restart() {
-    Checkpoint checkpoint = cut(true);
+    RangeCheckpoint checkpoint = cut(true);
     end(checkpoint, checkpoint.cut().write(), true);
   }
 
-  private Checkpoint cut(boolean freeze) {
+  private RangeCheckpoint cut(boolean freeze) {
     if (freeze) {
       engine.history().freeze();
     }
@@ -149,7 +149,7 @@ final class FlushingEngine {
     return open;
   }
 
-  private void write(Checkpoint checkpoint, boolean failing) {
+  private void write(RangeCheckpoint checkpoint, boolean failing) {
     files.setUnavailable(failing);
     try {
       written = checkpoint.cut().write();
@@ -160,7 +160,7 @@ final class FlushingEngine {
     files.setUnavailable(false);
   }
 
-  private void end(Checkpoint checkpoint, List<byte[]> chunks, boolean crash) {
+  private void end(RangeCheckpoint checkpoint, List<byte[]> chunks, boolean crash) {
     checkpoint.install();
     assertThat(checkpoint.files()).containsAll(engine.history().files());
     files.files().stream()

@@ -39,7 +39,7 @@ import org.tallyring.shardserver.engine.query.RangeView;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.range.RangeNamespaces;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.BucketWidth;
@@ -365,7 +365,7 @@ final class HeapAccountTest {
       case VIEW_OF_HEAVY_HITTERS ->
           refresh(Scans.plan("top", all, Map.of()).setRankKeys(true), null);
       case CHECKPOINT -> {
-        Checkpoint checkpoint =
+        RangeCheckpoint checkpoint =
             range.engine.history().checkpoint(1 << 20, () -> range.files.create(1_000));
         checkpoint.cut().write(chunk -> {});
         yield checkpoint;

@@ -39,8 +39,8 @@ import org.tallyring.query.scan.RangeScan;
 import org.tallyring.shardserver.engine.Rows.Row;
 import org.tallyring.shardserver.engine.Scans.Breakdown;
 import org.tallyring.shardserver.engine.heap.Ranking;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.InMemoryHistory;
@@ -332,7 +332,7 @@ class HistoryTest {
       if (random.nextInt(3) == 0) {
         // No file is deleted: a shard retains the files of running scans.
         engine.history().freeze();
-        Checkpoint checkpoint =
+        RangeCheckpoint checkpoint =
             engine.history().checkpoint(4096, () -> files.create(lastFile.incrementAndGet()));
         checkpoint.cut().write();
         checkpoint.install();

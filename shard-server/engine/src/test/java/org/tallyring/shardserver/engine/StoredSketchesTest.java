@@ -20,7 +20,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.apply.HistoryDiscards;
 import org.tallyring.shardserver.engine.apply.StoredPart;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -307,7 +307,7 @@ final class StoredSketchesTest {
 
   /** Takes the checkpoint of an erasure, and returns all that is stored afterwards. */
   private static String erase(FlushingEngine owner) {
-    Checkpoint checkpoint =
+    RangeCheckpoint checkpoint =
         owner
             .engine
             .history()

@@ -12,7 +12,7 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.ownership.meter.Scrape.Family;
-import org.tallyring.shardserver.quota.Quota;
+import org.tallyring.shardserver.quota.NamespaceQuota;
 import org.tallyring.shardserver.quota.Quotas;
 
 /**
@@ -21,7 +21,7 @@ import org.tallyring.shardserver.quota.Quotas;
  */
 final class LimitMeters {
 
-  private record Limited(NamespaceDefinition namespace, Quota quota) {}
+  private record Limited(NamespaceDefinition namespace, NamespaceQuota quota) {}
 
   private record LimitKey(String namespace, String limit) {}
 

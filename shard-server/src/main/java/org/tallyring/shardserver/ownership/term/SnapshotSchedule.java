@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
@@ -250,7 +250,7 @@ final class SnapshotSchedule {
 
   /** Takes a snapshot in the range's turn. */
   private void take(ServingResources range) {
-    CompletableFuture<Checkpoint> captured = new CompletableFuture<>();
+    CompletableFuture<RangeCheckpoint> captured = new CompletableFuture<>();
     CompletableFuture<List<byte[]>> written =
         throttle.write(
             () -> {
@@ -260,7 +260,7 @@ final class SnapshotSchedule {
     store(range, captured.join(), written);
   }
 
-  private Checkpoint checkpoint(ServingResources range) {
+  private RangeCheckpoint checkpoint(ServingResources range) {
     RangeEngine engine = range.engine();
     RangeJournal journal = range.journal();
     // While flushes fail, the head must fill up, or frozen ones would pile up without a bound.
@@ -269,7 +269,7 @@ final class SnapshotSchedule {
       head.frozen();
       unflushed = true;
     }
-    Checkpoint checkpoint =
+    RangeCheckpoint checkpoint =
         engine.history().checkpoint(journal.maxEntryBytes(), journal::createHistoryFile);
     if (erasure.needsPurge(range)) {
       checkpoint.purge();
@@ -288,7 +288,7 @@ final class SnapshotSchedule {
 
   /** Stores the serialized snapshot while the loop keeps applying entries. */
   private void store(
-      ServingResources range, Checkpoint checkpoint, CompletableFuture<List<byte[]>> written) {
+      ServingResources range, RangeCheckpoint checkpoint, CompletableFuture<List<byte[]>> written) {
     Position position = range.applied();
     boolean erases = erasure.needsSnapshot(range);
     boolean erasurePending = erasure.isPendingAfterSnapshot(range);

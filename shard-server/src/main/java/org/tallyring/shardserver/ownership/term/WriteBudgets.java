@@ -5,7 +5,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.memory.InFlightBudget;
-import org.tallyring.shardserver.quota.Quota;
+import org.tallyring.shardserver.quota.NamespaceQuota;
 import org.tallyring.shardserver.quota.Quotas;
 
 /** Applies backpressure to a shard's batches before they reach a loop. Thread-safe. */
@@ -19,7 +19,7 @@ public record WriteBudgets(InFlightBudget inFlight, Quotas quotas) {
   @Nullable Submission charge(Submission submission) {
     int bytes = submission.bytes();
     NamespaceDefinition namespace = submission.namespace();
-    Quota quota = quotas.of(namespace);
+    NamespaceQuota quota = quotas.of(namespace);
     long namespaceBytes = quota.takeBytes(namespace.getLimits(), bytes);
     if (namespaceBytes == 0) {
       submission.respond(BatchResponses.tooManyBytes(namespace));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
 import org.tallyring.shardserver.history.InMemoryHistory;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -45,7 +45,7 @@ final class BlobReadsTest {
     }
     engine.evictAll();
     AtomicLong lastFile = new AtomicLong();
-    Checkpoint checkpoint =
+    RangeCheckpoint checkpoint =
         engine.history().checkpoint(1 << 20, () -> files.create(lastFile.incrementAndGet()));
     checkpoint.cut().write();
     checkpoint.install();

@@ -21,7 +21,8 @@ import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.name.KeyRules;
 
 /**
- * One loaded namespace in a {@link Checkpoint}: its references before and after the flush, if any.
+ * One loaded namespace in a {@link RangeCheckpoint}: its references before and after the flush, if
+ * any.
  */
 final class NamespaceFlush {
 

@@ -71,7 +71,7 @@ public final class SnapshotWriter {
   private final CapturedSnapshot.Parts parts;
 
   /** Null if the contents of history files go into the snapshot. */
-  private final @Nullable Checkpoint checkpoint;
+  private final @Nullable RangeCheckpoint checkpoint;
 
   /** True for a snapshot of the whole range, false for a portable snapshot of one namespace. */
   private final boolean wholeRange;
@@ -79,7 +79,7 @@ public final class SnapshotWriter {
   private SnapshotWriter(
       int maxChunkBytes,
       CapturedSnapshot.Parts parts,
-      @Nullable Checkpoint checkpoint,
+      @Nullable RangeCheckpoint checkpoint,
       boolean wholeRange) {
     this.parts = parts;
     this.checkpoint = checkpoint;
@@ -103,7 +103,7 @@ public final class SnapshotWriter {
       EngineState state,
       int maxChunkBytes,
       CapturedSnapshot.Parts parts,
-      @Nullable Checkpoint checkpoint,
+      @Nullable RangeCheckpoint checkpoint,
       Predicate<HeldNamespace> included) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state, state.history.format(), state.deletedNamespaceUids);
@@ -128,7 +128,7 @@ public final class SnapshotWriter {
       HeldNamespace held,
       int maxChunkBytes,
       CapturedSnapshot.Parts parts,
-      Checkpoint checkpoint) {
+      RangeCheckpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state, Math.min(state.history.format(), StorageFormat.OF_BACKUPS), Set.of());
     writer.writeHeld(state, held, maxChunkBytes);

@@ -25,7 +25,7 @@ import picocli.CommandLine.ParentCommand;
       "acknowledgement, and shows how fast that went and what a key takes in memory.",
       "Redis counts in one sorted set, where the other scenarios have four."
     })
-final class NewKeys implements Callable<Integer> {
+final class NewKeyComparison implements Callable<Integer> {
 
   /** The number of keys sent between progress updates. */
   private static final int STEP = 1_000;

@@ -27,7 +27,7 @@ import org.tallyring.shardserver.history.HistoryFileWriter;
  * frozen heads to new files. The writer then calls {@link #install}. If writing fails, the frozen
  * heads stay on the heap and the next checkpoint writes them.
  */
-public final class Checkpoint {
+public final class RangeCheckpoint {
 
   /** With more namespaces, a ledger for each of their small files would slow flushes down. */
   private static final int MAX_UNSHARED_NAMESPACES = 4;
@@ -56,7 +56,7 @@ public final class Checkpoint {
    *
    * @param newFile null to write no file, and to put frozen heads into the snapshot itself
    */
-  public Checkpoint(
+  public RangeCheckpoint(
       EngineState state, int maxChunkBytes, @Nullable Supplier<HistoryFileWriter> newFile) {
     this.state = state;
     if (newFile == null) {
@@ -78,7 +78,7 @@ public final class Checkpoint {
   /**
    * Cuts one namespace of a state, and writes no file. It holds its blobs, whose files are shared.
    */
-  public Checkpoint(EngineState state, HeldNamespace held, int maxChunkBytes) {
+  public RangeCheckpoint(EngineState state, HeldNamespace held, int maxChunkBytes) {
     this.state = state;
     blobs = null;
     locations = blob -> null;

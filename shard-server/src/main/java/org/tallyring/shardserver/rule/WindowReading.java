@@ -14,9 +14,9 @@ import org.tallyring.topology.window.Interval;
  * @param key empty for a total
  * @param usual empty unless the rule compares with it
  */
-record Reading(ByteString key, Interval window, long count, OptionalLong usual) {
+record WindowReading(ByteString key, Interval window, long count, OptionalLong usual) {
 
-  Reading(ByteString key, Interval window, long count) {
+  WindowReading(ByteString key, Interval window, long count) {
     this(key, window, count, OptionalLong.empty());
   }
 

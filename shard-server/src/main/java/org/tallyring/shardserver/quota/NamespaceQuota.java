@@ -19,7 +19,7 @@ import org.tallyring.proto.v1.NamespaceLimits;
  * rate limit is proportional to its demand, which the controller sums once a second ({@link
  * #setPeerUsage}). For the other limits, a shard may use what the other shards leave.
  */
-public final class Quota {
+public final class NamespaceQuota {
 
   private final LongSupplier nanoTime;
   private final RateMeter demand;
@@ -46,7 +46,7 @@ public final class Quota {
   /** Whether the usage may differ from the last {@link #report}. */
   private boolean changed;
 
-  Quota(LongSupplier nanoTime, Runnable onChange) {
+  NamespaceQuota(LongSupplier nanoTime, Runnable onChange) {
     this.onChange = onChange;
     this.nanoTime = nanoTime;
     this.demand = new RateMeter(nanoTime.getAsLong());

@@ -17,7 +17,7 @@ import org.tallyring.benchmarks.rankings.Callers.Caller;
 /**
  * Measures callers, and prints each result at once as a row of a Markdown table. Not thread-safe.
  */
-final class ResultTable {
+final class RankingsTable {
 
   private static final List<String> COLUMNS =
       List.of(
@@ -33,7 +33,7 @@ final class ResultTable {
   final Duration length;
   private boolean failed;
 
-  ResultTable(Duration length) {
+  RankingsTable(Duration length) {
     this.length = length;
   }
 

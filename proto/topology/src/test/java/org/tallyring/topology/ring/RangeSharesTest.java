@@ -9,11 +9,11 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-final class QuotaTest {
+final class RangeSharesTest {
 
   @Test
   void roundsAFractionalShareDownAndUp() {
-    Quota quota = new Quota(64, 1, 3);
+    RangeShares quota = new RangeShares(64, 1, 3);
     assertThat(quota.least()).isEqualTo(21);
     assertThat(quota.most()).isEqualTo(22);
     assertThat(quota.bound()).isEqualTo(24);
@@ -23,7 +23,7 @@ final class QuotaTest {
 
   @Test
   void integerShareIsNotRounded() {
-    Quota quota = new Quota(64, 2, 4);
+    RangeShares quota = new RangeShares(64, 2, 4);
     assertThat(quota.least()).isEqualTo(32);
     assertThat(quota.most()).isEqualTo(32);
     assertThat(quota.bound()).isEqualTo(36);
@@ -36,10 +36,11 @@ final class QuotaTest {
       @ForAll @Size(min = 1, max = 50) List<@IntRange(min = 1, max = 100) Integer> weights) {
     int rangeCount = 1 << bits;
     long total = weights.stream().mapToLong(Integer::longValue).sum();
-    List<Quota> quotas =
-        weights.stream().map(weight -> new Quota(rangeCount, weight, total)).toList();
-    assertThat(quotas.stream().mapToInt(Quota::least).sum()).isLessThanOrEqualTo(rangeCount);
-    assertThat(quotas.stream().mapToInt(Quota::most).sum()).isGreaterThanOrEqualTo(rangeCount);
+    List<RangeShares> quotas =
+        weights.stream().map(weight -> new RangeShares(rangeCount, weight, total)).toList();
+    assertThat(quotas.stream().mapToInt(RangeShares::least).sum()).isLessThanOrEqualTo(rangeCount);
+    assertThat(quotas.stream().mapToInt(RangeShares::most).sum())
+        .isGreaterThanOrEqualTo(rangeCount);
     assertThat(quotas)
         .allSatisfy(
             quota -> {

@@ -18,26 +18,26 @@ import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.topology.window.WindowLevel;
 
 /** The generator's own counts, and their comparison with the server's. */
-final class SentCounts {
+final class AgingCounts {
 
   static final String METRIC = "events";
 
   static final int SPAN_DAYS = 365;
 
-  private static final List<String> COUNTRIES = names("c", Workload.COUNTRY_COUNT);
-  private static final List<String> DEVICES = names("d", Workload.DEVICE_COUNT);
+  private static final List<String> COUNTRIES = names("c", AgingWorkload.COUNTRY_COUNT);
+  private static final List<String> DEVICES = names("d", AgingWorkload.DEVICE_COUNT);
   private static final int TOP = 100;
 
   private final long endMillis;
   private final Duration span;
-  private final long[] allTime = new long[Workload.KEYS];
-  private final long[] inSpan = new long[Workload.KEYS];
-  private final long[] countries = new long[Workload.COUNTRY_COUNT];
+  private final long[] allTime = new long[AgingWorkload.KEYS];
+  private final long[] inSpan = new long[AgingWorkload.KEYS];
+  private final long[] countries = new long[AgingWorkload.COUNTRY_COUNT];
 
   /** Daily totals, indexed by the number of days before the end. */
   private final long[] days;
 
-  SentCounts(long endMillis, int dayCount) {
+  AgingCounts(long endMillis, int dayCount) {
     this.endMillis = endMillis;
     this.span = Duration.ofDays(Math.min(SPAN_DAYS, dayCount));
     this.days = new long[dayCount];
@@ -55,7 +55,7 @@ final class SentCounts {
     return DEVICES.get(number);
   }
 
-  void add(Workload.Day day, Workload.Event event) {
+  void add(AgingWorkload.Day day, AgingWorkload.Event event) {
     allTime[event.rank()] += event.delta();
     inSpan[event.rank()] += day.daysLeft() < SPAN_DAYS ? event.delta() : 0;
     days[day.daysLeft()] += event.delta();
@@ -91,7 +91,7 @@ final class SentCounts {
         Arrays.stream(inSpan).boxed().sorted(Comparator.reverseOrder()).limit(TOP).toList();
     compareValue("top " + TOP, top, expectedTop, differences);
     for (int daysLeft = 0; daysLeft < Math.min(SPAN_DAYS, days.length); daysLeft++) {
-      Instant day = Instant.ofEpochMilli(endMillis - (daysLeft + 1) * Workload.Day.MILLIS);
+      Instant day = Instant.ofEpochMilli(endMillis - (daysLeft + 1) * AgingWorkload.Day.MILLIS);
       TopK ofDay = client.topK(METRIC, WindowSelection.at(WindowLevel.DAY, day), 1);
       compareValue(
           "total of " + day, ofDay.totalCount(), OptionalLong.of(days[daysLeft]), differences);

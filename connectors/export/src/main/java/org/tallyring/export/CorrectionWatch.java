@@ -23,7 +23,7 @@ import org.tallyring.proto.window.Windows;
  * Watches a namespace's events for corrections of final windows. An event only identifies a window
  * to check. The exported rows come from a query, so a spurious event is harmless.
  */
-final class Corrections implements AutoCloseable {
+final class CorrectionWatch implements AutoCloseable {
 
   /** The delay until every ranking view reflects an event. */
   private static final Duration VIEW_REFRESH_DELAY = Duration.ofMillis(1_100);
@@ -68,7 +68,7 @@ final class Corrections implements AutoCloseable {
    *
    * @param connection a dedicated connection, closed by {@link #close}
    */
-  Corrections(ServerConnection connection, String namespace) {
+  CorrectionWatch(ServerConnection connection, String namespace) {
     this.connection = connection;
     this.namespace = namespace;
     new ThreadFactoryBuilder()

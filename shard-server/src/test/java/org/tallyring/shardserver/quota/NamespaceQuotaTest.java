@@ -14,7 +14,7 @@ import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.v1.NamespaceLimits;
 
 /** Tests shards that enforce a shared limit. */
-final class QuotaTest {
+final class NamespaceQuotaTest {
 
   private static final long SECOND = 1_000_000_000L;
   private static final int STEPS = 100;
@@ -57,10 +57,10 @@ final class QuotaTest {
     }
   }
 
-  private void tell(List<Quota> shards) {
-    for (Quota shard : shards) {
+  private void tell(List<NamespaceQuota> shards) {
+    for (NamespaceQuota shard : shards) {
       NamespaceUse.Builder others = NamespaceUse.newBuilder();
-      for (Quota other : shards) {
+      for (NamespaceQuota other : shards) {
         if (!other.equals(shard)) {
           NamespaceUse use = other.use().build();
           others
@@ -81,15 +81,16 @@ final class QuotaTest {
    */
   private long offer(int shardCount, NamespaceLimits limits, int perSecond, int seconds) {
     now = 0;
-    List<Quota> shards = new ArrayList<>();
+    List<NamespaceQuota> shards = new ArrayList<>();
     for (int i = 0; i < shardCount; i++) {
-      shards.add(new Quota(() -> now, () -> {}));
+      shards.add(new NamespaceQuota(() -> now, () -> {}));
     }
     long taken = 0;
     for (int second = 0; second < seconds; second++) {
       for (int step = 0; step < STEPS; step++) {
         now += SECOND / STEPS;
-        Quota asked = shards.get(step % 20 == 0 ? step % shardCount : second / 5 % shardCount);
+        NamespaceQuota asked =
+            shards.get(step % 20 == 0 ? step % shardCount : second / 5 % shardCount);
         if (asked.waitNanos(limits, perSecond / STEPS) == 0) {
           asked.take(limits, perSecond / STEPS);
           taken += perSecond / STEPS;
@@ -122,8 +123,8 @@ final class QuotaTest {
   void largeBatchesWaitNoLongerThanTheLimitRequires(long seed) {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxRate(400).build();
     Random random = new Random(seed);
-    List<Quota> shards =
-        IntStream.range(0, 3).mapToObj(i -> new Quota(() -> now, () -> {})).toList();
+    List<NamespaceQuota> shards =
+        IntStream.range(0, 3).mapToObj(i -> new NamespaceQuota(() -> now, () -> {})).toList();
     int[] shardOf = random.ints(20, 0, 3).toArray();
     long[] dueNanos = new long[shardOf.length];
     int waiting = shardOf.length;
@@ -149,7 +150,7 @@ final class QuotaTest {
   @Test
   void keysOfOtherShardsAndRangesCount() {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxKeys(10).build();
-    Quota quota = new Quota(() -> now, () -> {});
+    NamespaceQuota quota = new NamespaceQuota(() -> now, () -> {});
     Object range = new Object();
     quota.setPeerUsage(NamespaceUse.newBuilder().setKeys(3).build());
     quota.holdKeys(new Object(), 2);

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class RankingTest {
+final class RankedCountsTest {
 
   @Test
   void holdsRowsInOrder() {
-    Ranking ranking =
-        Ranking.of(new byte[] {'b', 'a', 'c', 'c'}, List.of(1, 1, 2), List.of(9L, 5L, 5L));
+    RankedCounts ranking =
+        RankedCounts.of(new byte[] {'b', 'a', 'c', 'c'}, List.of(1, 1, 2), List.of(9L, 5L, 5L));
 
     assertThat(ranking.size()).isEqualTo(3);
     assertThat(ranking.key(2)).isEqualTo(new byte[] {'c', 'c'});
@@ -23,33 +23,34 @@ final class RankingTest {
   @Test
   void rejectsColumnsOfDifferentLengths() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(1), List.of()))
+        .isThrownBy(() -> RankedCounts.of(new byte[] {'a'}, List.of(1), List.of()))
         .withMessageStartingWith("counts: 0");
   }
 
   @Test
   void rejectsKeyLengthsThatDoNotMatchTheKeyBytes() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(2), List.of(1L)))
+        .isThrownBy(() -> RankedCounts.of(new byte[] {'a'}, List.of(2), List.of(1L)))
         .withMessageStartingWith("keyLengths: sum 2");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(0), List.of(1L)))
+        .isThrownBy(() -> RankedCounts.of(new byte[] {'a'}, List.of(0), List.of(1L)))
         .withMessageStartingWith("keyLengths: sum 0");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(-1), List.of(1L)))
+        .isThrownBy(() -> RankedCounts.of(new byte[] {'a'}, List.of(-1), List.of(1L)))
         .withMessageStartingWith("keyLengths: sum 4294967295");
   }
 
   @Test
   void rejectsUnsortedRows() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {'a', 'b'}, List.of(1, 1), List.of(1L, 2L)))
+        .isThrownBy(() -> RankedCounts.of(new byte[] {'a', 'b'}, List.of(1, 1), List.of(1L, 2L)))
         .withMessageStartingWith("ranking: row 1");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {(byte) 0x80, 'b'}, List.of(1, 1), List.of(1L, 1L)))
+        .isThrownBy(
+            () -> RankedCounts.of(new byte[] {(byte) 0x80, 'b'}, List.of(1, 1), List.of(1L, 1L)))
         .withMessageStartingWith("ranking: row 1");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[] {'a', 'a'}, List.of(1, 1), List.of(1L, 1L)))
+        .isThrownBy(() -> RankedCounts.of(new byte[] {'a', 'a'}, List.of(1, 1), List.of(1L, 1L)))
         .withMessageStartingWith("ranking: row 1");
   }
 }

@@ -8,7 +8,7 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 
 /** The destination of an export. It stores the revision of each written window. Not thread-safe. */
-public interface Target extends AutoCloseable {
+public interface ExportTarget extends AutoCloseable {
 
   /** A sentinel revision for a stored window that must be rewritten. */
   long OUTDATED = -1;
@@ -50,6 +50,6 @@ public interface Target extends AutoCloseable {
      *     windows are outdated
      * @param calendar defines the window boundaries
      */
-    Target open(long namespaceUid, Calendar calendar);
+    ExportTarget open(long namespaceUid, Calendar calendar);
   }
 }

@@ -2,14 +2,15 @@ package org.tallyring.cli.config;
 
 import java.time.Duration;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.time.DurationText;
 
 /** Parses and formats the durations in arguments and configuration files. */
-public final class DurationText {
+public final class DurationOption {
 
   /** The accepted syntax, for error messages. */
-  public static final String RULE = org.tallyring.proto.time.DurationText.RULE;
+  public static final String RULE = DurationText.RULE;
 
-  private DurationText() {}
+  private DurationOption() {}
 
   /**
    * Parses a duration.
@@ -19,7 +20,7 @@ public final class DurationText {
    */
   public static Duration parse(String name, String text) {
     try {
-      return org.tallyring.proto.time.DurationText.parse(text);
+      return DurationText.parse(text);
     } catch (IllegalArgumentException malformed) {
       throw CliException.usage(name, text, RULE);
     }
@@ -29,6 +30,6 @@ public final class DurationText {
    * Returns the shortest text that {@link #parse} reads as this duration, in whole milliseconds.
    */
   public static String format(Duration duration) {
-    return org.tallyring.proto.time.DurationText.format(duration);
+    return DurationText.format(duration);
   }
 }

@@ -42,7 +42,7 @@ import org.tallyring.topology.window.WindowLevel;
  * Queries the rankings of a namespace's windows. Every query requires a complete result from all
  * ranges.
  */
-final class Rankings {
+final class ExportedRankings {
 
   /** Few enough that the most combinations of labels stay within a query's limit of rows. */
   private static final int KEYS_PER_GROUP = 50;
@@ -62,7 +62,7 @@ final class Rankings {
    * @param retryTimeout how long to retry when a server that has responded before is unavailable
    * @param onWaiting receives the failure that causes a retry
    */
-  Rankings(
+  ExportedRankings(
       ServerConnection connection,
       String namespace,
       List<Filter> where,

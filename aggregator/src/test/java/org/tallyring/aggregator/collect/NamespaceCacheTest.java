@@ -15,7 +15,7 @@ import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-final class NamespaceDirectoryTest {
+final class NamespaceCacheTest {
 
   private static final InstantSource CLOCK = InstantSource.fixed(Instant.EPOCH);
   private static final Duration PERIOD = Duration.ofSeconds(1);
@@ -23,8 +23,7 @@ final class NamespaceDirectoryTest {
   private final ManualEventLoop loop = new ManualEventLoop();
   private final FakeShards shards = new FakeShards(CLOCK, 4, "shard-1");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1");
-  private final NamespaceDirectory namespaces =
-      new NamespaceDirectory(new ShardCalls(cluster), loop);
+  private final NamespaceCache namespaces = new NamespaceCache(new ShardCalls(cluster), loop);
 
   @BeforeEach
   void start() {
@@ -90,7 +89,7 @@ final class NamespaceDirectoryTest {
     CompletableFuture<NamespaceDefinition> first = namespaces.resolve("shop", "views");
     assertThat(first).isNotDone();
 
-    loop.advance(NamespaceDirectory.MAX_RELOAD_WAIT);
+    loop.advance(NamespaceCache.MAX_RELOAD_WAIT);
 
     assertThat(first).isCompleted();
     assertThat(namespaces.resolve("shop", "views")).isCompleted();

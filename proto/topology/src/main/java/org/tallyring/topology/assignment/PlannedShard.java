@@ -11,13 +11,13 @@ import org.tallyring.topology.name.NameRules;
  * @param zone its failure zone; may be empty. It affects only standbys: a range has one owner at a
  *     time, and its journal's replicas are spread over the bookies' zones
  */
-public record Shard(String id, int weight, String zone) {
+public record PlannedShard(String id, int weight, String zone) {
 
   /** The highest weight. It bounds the ring's size, which grows with the sum of all weights. */
   public static final int MAX_WEIGHT = 100;
 
   /** Validates the name and the weight. */
-  public Shard {
+  public PlannedShard {
     String violation = NameRules.violation("shard", id);
     if (violation != null) {
       throw new IllegalArgumentException(violation);

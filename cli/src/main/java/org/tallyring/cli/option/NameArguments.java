@@ -6,9 +6,9 @@ import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 
 /** Validates the names and keys in arguments before any request is sent. */
-public final class NameChecks {
+public final class NameArguments {
 
-  private NameChecks() {}
+  private NameArguments() {}
 
   /**
    * Returns the name.

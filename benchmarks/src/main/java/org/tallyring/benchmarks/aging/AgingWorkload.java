@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.load.keys.ZipfKeys;
 
 /** Generates the events of a run, one day at a time. The same day always has the same events. */
-enum Workload {
+enum AgingWorkload {
 
   /** A shop with 5,000,000 events a day, each with one of 20 countries and 5 devices. */
   SHOP {

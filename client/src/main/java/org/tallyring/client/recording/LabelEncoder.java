@@ -12,7 +12,7 @@ import org.tallyring.proto.v1.RecordBatch;
  * The labels of a batch's rows, dictionary-encoded: each distinct set once, and a set index per
  * row. Not thread-safe.
  */
-final class LabelColumn {
+final class LabelEncoder {
 
   private static final int MIN_SLOTS = 32;
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param labels the label values, by name
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are passed on, never compared.
-public record Row(
+public record InputRow(
     String file,
     long line,
     LineSpan span,

@@ -10,10 +10,10 @@ import java.util.List;
  * <p>The keys are stored in one array, as on the wire. An aggregator holds 1,000 per range, metric
  * and window, and an object per key would take three times the key's size.
  */
-public final class Ranking {
+public final class RankedCounts {
 
-  public static final Ranking EMPTY =
-      new Ranking(new byte[0], new int[] {0}, new long[0], Quality.EXACT);
+  public static final RankedCounts EMPTY =
+      new RankedCounts(new byte[0], new int[] {0}, new long[0], Quality.EXACT);
 
   private final byte[] keys;
   // Key i is keys[offsets[i], offsets[i + 1]).
@@ -22,7 +22,7 @@ public final class Ranking {
 
   private final Quality quality;
 
-  private Ranking(byte[] keys, int[] offsets, long[] counts, Quality quality) {
+  private RankedCounts(byte[] keys, int[] offsets, long[] counts, Quality quality) {
     this.keys = keys;
     this.offsets = offsets;
     this.counts = counts;
@@ -31,8 +31,8 @@ public final class Ranking {
   }
 
   /** Returns the same rows with a different quality. */
-  public Ranking with(Quality other) {
-    return new Ranking(keys, offsets, counts, other);
+  public RankedCounts with(Quality other) {
+    return new RankedCounts(keys, offsets, counts, other);
   }
 
   public Quality quality() {
@@ -46,7 +46,7 @@ public final class Ranking {
    * @throws IllegalArgumentException if the columns are inconsistent or unsorted, which would
    *     silently corrupt a merge
    */
-  public static Ranking of(byte[] keys, List<Integer> keyLengths, List<Long> counts) {
+  public static RankedCounts of(byte[] keys, List<Integer> keyLengths, List<Long> counts) {
     int size = keyLengths.size();
     if (counts.size() != size) {
       throw new IllegalArgumentException(
@@ -68,7 +68,7 @@ public final class Ranking {
       throw new IllegalArgumentException(
           "keyLengths: sum " + end + " (expected: " + keys.length + ", the bytes of all keys)");
     }
-    Ranking ranking = new Ranking(keys, offsets, countColumn, Quality.EXACT);
+    RankedCounts ranking = new RankedCounts(keys, offsets, countColumn, Quality.EXACT);
     for (int i = 1; i < size; i++) {
       if (ranking.compare(i - 1, ranking, i) >= 0) {
         throw new IllegalArgumentException(
@@ -93,7 +93,7 @@ public final class Ranking {
   }
 
   /** Returns the rows with a count of at least {@code lowest}. */
-  Ranking downTo(long lowest) {
+  RankedCounts downTo(long lowest) {
     int size = size();
     while (size > 0 && counts[size - 1] < lowest) {
       size--;
@@ -102,10 +102,10 @@ public final class Ranking {
   }
 
   /** Returns the top {@code k} rows, or all if there are fewer. */
-  Ranking first(int k) {
+  RankedCounts first(int k) {
     return k >= size()
         ? this
-        : new Ranking(
+        : new RankedCounts(
             Arrays.copyOf(keys, offsets[k]),
             Arrays.copyOf(offsets, k + 1),
             Arrays.copyOf(counts, k),
@@ -115,7 +115,7 @@ public final class Ranking {
   /**
    * Returns a negative value if this ranking's row ranks ahead of the other's, positive if behind.
    */
-  int compare(int index, Ranking other, int otherIndex) {
+  int compare(int index, RankedCounts other, int otherIndex) {
     int byCount = Long.compare(other.counts[otherIndex], counts[index]);
     return byCount != 0
         ? byCount
@@ -146,7 +146,7 @@ public final class Ranking {
       return size;
     }
 
-    void add(Ranking from, int index) {
+    void add(RankedCounts from, int index) {
       int start = from.offsets[index];
       int length = from.offsets[index + 1] - start;
       int end = offsets[size] + length;
@@ -159,8 +159,8 @@ public final class Ranking {
       offsets[++size] = end;
     }
 
-    Ranking build() {
-      return new Ranking(
+    RankedCounts build() {
+      return new RankedCounts(
           Arrays.copyOf(keys, offsets[size]),
           Arrays.copyOf(offsets, size + 1),
           Arrays.copyOf(counts, size),

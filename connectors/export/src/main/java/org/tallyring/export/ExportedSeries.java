@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Tracks the export of the non-empty final windows of one metric and level. */
-public final class Series {
+public final class ExportedSeries {
 
   private final List<MissingWindow> missing = new ArrayList<>();
   private MetricWindow first;
@@ -26,7 +26,7 @@ public final class Series {
     }
   }
 
-  Series(MetricWindow latestFinal) {
+  ExportedSeries(MetricWindow latestFinal) {
     this.first = latestFinal;
     this.last = latestFinal;
   }

@@ -10,7 +10,7 @@ package org.tallyring.topology.ring;
  * @param weight the shard's weight
  * @param totalWeight the sum of all shards' weights
  */
-public record Quota(long rangeCount, long weight, long totalWeight) {
+public record RangeShares(long rangeCount, long weight, long totalWeight) {
 
   /** The upper bound on a shard's ranges, in percent of its share. */
   public static final int BOUND_PERCENT = 110;

@@ -5,9 +5,9 @@ import org.tallyring.aggregator.merge.Quality;
 import org.tallyring.proto.internal.v1.CountQuality;
 
 /** Converts {@code CountQuality} messages to {@link Quality}. */
-final class QualityMessages {
+final class ReceivedQuality {
 
-  private QualityMessages() {}
+  private ReceivedQuality() {}
 
   /** An unset message means that the counts are exact and complete. */
   static Quality of(CountQuality received) {

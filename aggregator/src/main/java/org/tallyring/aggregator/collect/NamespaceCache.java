@@ -27,7 +27,7 @@ import org.tallyring.topology.name.NameRules;
  * lookup of an idle namespace waits for its reload. A cache miss is fetched immediately, so that a
  * new namespace or metric is usable at once.
  */
-public final class NamespaceDirectory implements AutoCloseable {
+public final class NamespaceCache implements AutoCloseable {
 
   private static final Duration REFRESH_PERIOD = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -55,7 +55,7 @@ public final class NamespaceDirectory implements AutoCloseable {
 
   private volatile boolean closed;
 
-  public NamespaceDirectory(ShardCalls calls, EventLoop loop) {
+  public NamespaceCache(ShardCalls calls, EventLoop loop) {
     this.calls = calls;
     this.loop = loop;
   }

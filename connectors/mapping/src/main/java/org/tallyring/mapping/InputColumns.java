@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param nulls the words that stand for an empty cell
  * @param legacy whether to compute amounts as release 0.4.0 did, which undoing its imports needs
  */
-public record Columns(
+public record InputColumns(
     List<ColumnRef> keys,
     @Nullable ColumnRef time,
     @Nullable ColumnRef clock,
@@ -48,7 +48,7 @@ public record Columns(
     boolean legacy) {
 
   /** Creates a mapping without row options. */
-  public Columns(
+  public InputColumns(
       @Nullable ColumnRef key,
       @Nullable ColumnRef time,
       @Nullable ColumnRef clock,
@@ -75,8 +75,8 @@ public record Columns(
   }
 
   /** The same columns with other row options. */
-  public Columns with(RowOptions options) {
-    return new Columns(
+  public InputColumns with(RowOptions options) {
+    return new InputColumns(
         keys,
         time,
         clock,
@@ -94,9 +94,9 @@ public record Columns(
   }
 
   /** A mapping with the same key and string conditions, whose only other column is its delta. */
-  public Columns withOnlyDelta(ColumnRef column) {
+  public InputColumns withOnlyDelta(ColumnRef column) {
     List<RowCondition> where = rows.where().stream().filter(each -> !each.isNumeric()).toList();
-    return new Columns(
+    return new InputColumns(
         keys,
         null,
         null,
@@ -114,17 +114,17 @@ public record Columns(
   }
 
   /** The same mapping, read in another way. */
-  public Columns with(@Nullable DecimalMark mark, boolean asLegacy) {
-    return new Columns(
+  public InputColumns with(@Nullable DecimalMark mark, boolean asLegacy) {
+    return new InputColumns(
         keys, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, mark,
         nulls, asLegacy);
   }
 
   /** The same mapping, with the columns as the input spells them. */
-  public Columns spelled(UnaryOperator<ColumnRef> spelling) {
+  public InputColumns spelled(UnaryOperator<ColumnRef> spelling) {
     Function<@Nullable ColumnRef, @Nullable ColumnRef> optional =
         column -> column == null ? null : spelling.apply(column);
-    return new Columns(
+    return new InputColumns(
         keys.stream().map(spelling).toList(),
         optional.apply(time),
         optional.apply(clock),

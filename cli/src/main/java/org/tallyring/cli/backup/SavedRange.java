@@ -10,12 +10,12 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
  * The start of a namespace's state in one range, split after its head. The head has totals of the
  * whole range, with which a write to any namespace would change the blocks of all.
  */
-record RangeState(SnapshotHead head, ByteString rest) {
+record SavedRange(SnapshotHead head, ByteString rest) {
 
-  static RangeState parse(ByteString state) throws IOException {
+  static SavedRange parse(ByteString state) throws IOException {
     CodedInputStream in = state.newCodedInput();
     SnapshotHead head = SnapshotPiece.parseFrom(in.readBytes()).getHead();
-    return new RangeState(head, state.substring(in.getTotalBytesRead()));
+    return new SavedRange(head, state.substring(in.getTotalBytesRead()));
   }
 
   /** The bytes to store. */
