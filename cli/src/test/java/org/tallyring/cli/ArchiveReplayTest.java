@@ -178,6 +178,38 @@ final class ArchiveReplayTest {
     assertThat(total("shop")).isEqualTo(1);
   }
 
+  @Test
+  void aSecondRecoveryRestoresWhatAnExportedAttemptOmitted() throws IOException {
+    backUp100AndArchive120("");
+    shop.run("key delete --namespace shop --yes a");
+    record("shop", 200, 207);
+    long original = total("shop");
+    shop.export("lake");
+    deleteAndRestore();
+    Instant dayAgo = Instant.now().minus(Duration.ofDays(1));
+    shop.run(RECOVER + " --start " + dayAgo.minusSeconds(1) + " --end " + dayAgo);
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      shop.export("lake");
+      shop.run("restore --replace --namespace shop ~/backup");
+      assertThat(shop.run(RECOVER).err()).doesNotContain("discarded");
+      assertThat(total("shop")).isEqualTo(original);
+    }
+  }
+
+  @Test
+  void aDeletionAfterARecoveryOutlastsTheNextOne() throws IOException {
+    backUp100AndArchive120("");
+    deleteAndRestore();
+    shop.run(RECOVER);
+    shop.run("key delete --namespace shop --yes a");
+    shop.export("lake");
+
+    shop.run("restore --replace --namespace shop ~/backup");
+    shop.run(RECOVER);
+    assertThat(shop.clicks("shop", "a")).isZero();
+  }
+
   /** Imports two clicks after the backup, and returns the command. */
   private String importAndRestore() throws IOException {
     Files.writeString(directory.resolve("log.csv"), "page,n\na,1\nb,1\n");

@@ -13,8 +13,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -78,6 +81,11 @@ final class RecoveryModelTest {
   /** The events with ids whose keys were not deleted. */
   private final List<Increment> identified = new ArrayList<>();
 
+  private final IdentityHashMap<Change, Source> sourceOfRow = new IdentityHashMap<>();
+
+  /** The sources that were undone since the backup. */
+  private final Set<Source> undone = new HashSet<>();
+
   private String backup = "";
   private boolean isIncremental;
   private boolean isBackupRecovered;
@@ -128,6 +136,9 @@ final class RecoveryModelTest {
       // A later recovery follows this one, which has already applied the deletions.
       if (!isBackupRecovered) {
         restoreElsewhere(this::recoverAPeriod);
+        shop.run("restore --replace --namespace shop " + backup);
+        recoverAPeriod(shop, "shop");
+        shop.export("lake");
       }
       shop.run("restore --replace --namespace shop " + backup);
       recover(shop, "shop");
@@ -226,6 +237,7 @@ final class RecoveryModelTest {
       Row line = new Row(source.metric, key(), 1 + random.nextInt(9), time());
       source.lines.add(line);
       changes.add(line);
+      sourceOfRow.put(line, source);
     }
     StringBuilder text = new StringBuilder("key,n,at,id\n");
     for (int i = 0; i < source.lines.size(); i++) {
@@ -251,7 +263,13 @@ final class RecoveryModelTest {
       List<Row> counted = fold(changes);
       log.lines.stream()
           .filter(line -> counted.stream().anyMatch(row -> isSame(row, line)))
-          .forEach(line -> changes.add(new Row(line.metric, line.key, -line.amount, line.time)));
+          .map(line -> new Row(line.metric, line.key, -line.amount, line.time))
+          .forEach(
+              negated -> {
+                changes.add(negated);
+                sourceOfRow.put(negated, log);
+              });
+      undone.add(log);
       log.lines.clear();
     }
   }
@@ -286,6 +304,7 @@ final class RecoveryModelTest {
     backup = "~/backup-" + names++;
     backedUp = changes.size();
     isBackupRecovered = false;
+    undone.clear();
     isIncremental = random.nextBoolean();
     shop.run("backup --to " + backup + (isIncremental ? " --incremental" : ""));
   }
@@ -303,13 +322,14 @@ final class RecoveryModelTest {
     }
   }
 
-  /** The end precedes every deletion, so only rows are recovered. */
+  /** The end precedes every deletion and undo, so only rows of other sources are recovered. */
   private void recoverAPeriod(ArchivedShop cluster, String namespace) {
     Instant end = time();
     List<Change> kept = new ArrayList<>(changes.subList(0, backedUp));
     changes.stream()
         .skip(backedUp)
         .filter(change -> change instanceof Row row && row.time.isBefore(end))
+        .filter(row -> !undone.contains(sourceOfRow.get(row)))
         .forEach(kept::add);
     for (int attempt = 0; attempt < 2; attempt++) {
       cluster.run("replay ~/lake --namespace " + namespace + " --end " + end);

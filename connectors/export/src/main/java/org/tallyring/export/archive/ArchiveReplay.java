@@ -300,15 +300,16 @@ public final class ArchiveReplay {
       }
     } catch (IOException e) {
       if (file.lastRow() > counted || !archive.lacks(file)) {
-        throw ConnectorException.failed(
-            "cannot read "
-                + name
-                + ": "
-                + e.getMessage()
-                + ". Restore it, then run the replay again to resume",
-            e);
+        throw unreadable(name, e);
       }
       target.notes().accept("skipped the missing " + name + ", which an earlier replay has read");
     }
+  }
+
+  static ConnectorException unreadable(String file, IOException e) {
+    return ConnectorException.failed(
+        "cannot read %s: %s. Restore it, then run the replay again to resume"
+            .formatted(file, e.getMessage()),
+        e);
   }
 }

@@ -26,8 +26,8 @@ import org.tallyring.proto.v1.RestoreOrigin;
  *
  * <p>Each restore branches a new uid off an earlier one, at the cut of its backup. A recovery
  * follows one path through that tree, from the target's cut to the latest uid that has counted
- * anything. So it rebuilds counts that once existed, and never adds up two branches, which may both
- * have an event.
+ * anything of its own. So it rebuilds counts that once existed, and never adds up two branches,
+ * which may both have an event.
  */
 final class Recovery implements RowSelection {
 
@@ -51,7 +51,12 @@ final class Recovery implements RowSelection {
   private final Map<Long, List<JournalPosition>> path = new HashMap<>();
 
   private final long lastUid;
+  private final RecoveryAttempts attempts;
   private final RecoveredSources sources;
+
+  /** The sources that were undone after the end. They are recovered as they were at the end. */
+  private final Set<String> undoneLater = new HashSet<>();
+
   private long discarded;
 
   /** Fails unless the archive can tell what the target has. */
@@ -99,7 +104,12 @@ final class Recovery implements RowSelection {
       throw unknown(
           "tally 0.6.0 has archived increments since its backup, without their journal positions");
     }
+    attempts = new RecoveryAttempts(archive, history);
     lastUid = choosePath();
+    history.changes(Archive.SOURCE_POSITION).stream()
+        .filter(
+            change -> change.getOrigin().getUndone() && isOnPath(change) && !isBeforeEnd(change))
+        .forEach(change -> undoneLater.add(change.getOrigin().getSource()));
     sources =
         new RecoveredSources(
             ArchiveReplay.sourceOf(last),
@@ -138,7 +148,10 @@ final class Recovery implements RowSelection {
         .definitions()
         .forEach((uid, definition) -> origins.putIfAbsent(uid, definition.getRestoredFrom()));
     for (long uid : Lists.reverse(List.copyOf(origins.keySet()))) {
-      if (uid != origin.getUids(0) && used.contains(uid) && traceBack(uid, origins)) {
+      if (uid != origin.getUids(0)
+          && used.contains(uid)
+          && traceBack(uid, origins)
+          && attempts.hasOwnChanges(uid)) {
         return uid;
       }
       path.clear();
@@ -177,6 +190,10 @@ final class Recovery implements RowSelection {
         && (branch == null ? uid == lastUid : ORDER.compare(entry, branch.get(range)) <= 0);
   }
 
+  private boolean isOnPath(ArchivedChange change) {
+    return isOnPath(change.getNamespaceUid(), change.getRangeId(), change.getEntry());
+  }
+
   ArchiveHistory history() {
     return history;
   }
@@ -200,7 +217,13 @@ final class Recovery implements RowSelection {
   @Override
   public boolean includes(ArchivedRow row, boolean isInPeriod) {
     if (!isOnPath(row.namespaceUid(), row.rangeId(), row.entry())) {
-      discarded += isInPeriod && origin.getUidsList().indexOf(row.namespaceUid()) <= 0 ? 1 : 0;
+      boolean isLost =
+          origin.getUidsList().indexOf(row.namespaceUid()) <= 0 && !attempts.isCopy(row);
+      discarded += isInPeriod && isLost ? 1 : 0;
+      return false;
+    }
+    if (undoneLater.contains(row.source())
+        && row.acceptedAt().toEpochMilli() >= settings.period().endMillis()) {
       return false;
     }
     return sources.includes(row, isInPeriod) && isOfTargetMetric(row);
@@ -216,16 +239,13 @@ final class Recovery implements RowSelection {
   @Override
   public List<ArchivedChange> positionChanges() {
     return history.changes(Archive.SOURCE_POSITION).stream()
-        .filter(
-            change -> isOnPath(change.getNamespaceUid(), change.getRangeId(), change.getEntry()))
-        .filter(change -> sources.areRecovered())
+        .filter(change -> isOnPath(change) && isBeforeEnd(change) && sources.areRecovered())
         .toList();
   }
 
   @Override
   public boolean includes(ArchivedChange deletion) {
-    return isOnPath(deletion.getNamespaceUid(), deletion.getRangeId(), deletion.getEntry())
-        && isBeforeEnd(deletion);
+    return isOnPath(deletion) && isBeforeEnd(deletion);
   }
 
   private List<String> gaps() {
