@@ -6,6 +6,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -20,6 +21,7 @@ import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.RecordingSettings;
 import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.thread.DaemonThreads;
 import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -265,9 +267,16 @@ final class ClientRuntime implements AutoCloseable {
     try {
       sources.forEach(this::closeSource);
       awaitOutcomes(recorder, recorder.close());
-    } finally {
-      release();
+    } catch (TallyringException blocked) {
+      // The loop must stay open, so that it can end the increments when it resumes.
+      ThreadFactory closer = new DaemonThreads("tallyring-client-close");
+      var unused =
+          CompletableFuture.allOf(
+                  recorders().map(Recorder::close).toArray(CompletableFuture<?>[]::new))
+              .thenRunAsync(this::release, task -> closer.newThread(task).start());
+      throw blocked;
     }
+    release();
   }
 
   private void release() {

@@ -47,7 +47,7 @@ final class RequiredLibraries {
         () -> RecordRequest.getDefaultInstance().toByteString());
     require(
         "proto-google-common-protos",
-        "Use a protobuf-java that is at least as new as the one it depends on" + SHADED,
+        "Add it, with a protobuf-java that is at least as new as the one it depends on" + SHADED,
         () -> ErrorInfo.getDefaultInstance());
     require("grpc-api", GRPC, () -> StatusOr.class);
     require(

@@ -111,16 +111,21 @@ final class ClientThreadsTest {
 
   @Test
   @Tag(Tier.EXTENDED)
-  void closeEndsWhileTheThreadIsBlocked() {
+  void closeEndsWhileTheThreadIsBlockedAndTheOutcomesFollow() {
     CompletableFuture<Void> unblocked = new CompletableFuture<>();
     loop.execute(unblocked::join);
     TallyringClient client = connect(Duration.ofMillis(50), this::collect);
-    client.record("clicks", "a");
+    CompletableFuture<RecordResult> outcome = client.recordAsync(Increment.of("clicks", "a"));
     try {
       assertThatThrownBy(client::close).hasMessageStartingWith("1 increments have no outcome");
     } finally {
       unblocked.complete(null);
     }
+
+    assertThat(outcome.handle((result, failure) -> "ended"))
+        .succeedsWithin(Duration.ofMinutes(1))
+        .isEqualTo("ended");
+    client.close();
   }
 
   /** Kotlin and Lombok throw checked exceptions from any method. */
