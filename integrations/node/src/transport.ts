@@ -327,12 +327,13 @@ function interpret(server: URL, response: http.IncomingMessage, text: string, is
   const minimums = response.headers["tallyring-minimums"]?.toString();
   if (status >= 200 && status < 300) {
     // Anything else comes from a proxy, such as a maintenance page.
-    return status === 200 && document !== undefined && (!isWrite || (document.applied ?? document.rows) !== undefined)
+    return status === 200 && document !== undefined && (!isWrite || document.applied !== undefined)
       ? { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums }
       : unavailable(`HTTP ${status} from ${server.host} is not a response of Tallyring`, true);
   }
-  // A proxy may send JSON too, but not with such a reason.
-  const own = document?.applied !== undefined || /^[A-Z][A-Z_]*$/.test(String(document?.reason)) ? document : undefined;
+  // A proxy may send JSON too, but not with such a reason, and only a proxy sends a status above 507.
+  const recognized = document?.applied !== undefined || /^[A-Z][A-Z_]*$/.test(String(document?.reason));
+  const own = recognized && status <= 507 ? document : undefined;
   const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = own ?? {};
   return {
     status,

@@ -291,7 +291,9 @@ for (const [status, body] of [
   [501, "<html>"],
   [507, "<html>"],
   [530, { reason: "Origin unreachable", message: "try again" }],
+  [522, { reason: "TIMEOUT", message: "origin" }],
   [202, "<html>"],
+  [200, { rows: [] }],
   [200, { maintenance: true }],
   [200, { applied: { valueOf: 1, toString: 1 } }],
 ]) {

@@ -71,6 +71,7 @@ class RecordTest(ClientTestCase):
             (501, "<html>"),
             (507, "<html>"),
             (530, {"reason": "Origin unreachable", "message": "try again"}),
+            (522, {"reason": "TIMEOUT", "message": "origin"}),
             (202, "<html>"),
             (200, {"maintenance": True}),
         ]:
@@ -80,7 +81,7 @@ class RecordTest(ClientTestCase):
                 self.assertEqual(*[request.identity for request in self.server.requests[-2:]])
 
     def test_a_query_is_retried_after_a_server_error_of_a_proxy(self):
-        self.server.script += [(522, "error code: 522"), (200, {"count": 3})]
+        self.server.script += [(522, "error"), (202, {"queued": True}), (200, {"count": 3})]
         self.assertEqual(self.client().count("clicks", "lamp")["count"], 3)
 
     def test_a_permanent_server_error_of_tallyring_is_not_retried(self):

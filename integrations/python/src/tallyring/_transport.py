@@ -38,6 +38,8 @@ _IDLE_TIMEOUT = 5.0
 # The results of a probe, worst first.
 _SILENT, _INCOMPLETE, _COMPLETE = range(3)
 _MAX_RETRY_AFTER = 60.0
+# Tallyring sends no higher status, unlike a CDN.
+_HIGHEST_STATUS = 507
 _REASON = re.compile("[A-Z][A-Z_]*")
 # Does not consume numbers from a generator that the application has seeded.
 _random = random.SystemRandom()
@@ -93,8 +95,10 @@ class Response(NamedTuple):
     @property
     def own(self) -> bool:
         """Whether Tallyring wrote it. A proxy may send JSON too, but not with such a reason."""
-        if 200 <= self.status < 300:
+        if self.status == 200:
             return bool(self.document)
+        if 200 < self.status < 400 or self.status > _HIGHEST_STATUS:
+            return False
         reason = self.document.get("reason")
         return "applied" in self.document or bool(_REASON.fullmatch(str(reason)))
 
@@ -160,7 +164,7 @@ class Transport:
                 response = connection
             else:
                 response = self.exchange(connection, method, path, body, deadline)
-            if 200 <= response.status < 300 and response.document:
+            if response.status == 200 and response.own:
                 return response.document
             error = response.error()
             if not response.retryable or error.reason == "BAD_CREDENTIALS":
