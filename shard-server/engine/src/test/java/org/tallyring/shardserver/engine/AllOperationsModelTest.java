@@ -109,6 +109,9 @@ class AllOperationsModelTest {
     /** Whether keys may lack a tracked activity, which lets them outlive their TTL. */
     private boolean hadHeavyHitters;
 
+    /** Whether a restore may have started the TTL of keys at the watermark of a wrong clock. */
+    private boolean hasLateTtlStart;
+
     private final List<Runnable> operations =
         List.of(
             this::write,
@@ -347,7 +350,13 @@ class AllOperationsModelTest {
             }
           };
       String inArchive = "archive-" + part;
-      send(archived, inArchive, false, asRecovered, hit -> model.add(hit, now, HORIZON));
+      // Heavy hitters do not track the activity of every key, so the wrong time may have no effect.
+      Predicate<Hit> counts =
+          hit ->
+              hit.timeMillis > now && metric(metric).hasHeavyHitters()
+                  ? model.counted.add(hit)
+                  : model.add(hit, now, HORIZON);
+      send(archived, inArchive, false, asRecovered, counts);
       send(archived, inArchive, false, asRecovered, hit -> false);
     }
 
@@ -472,7 +481,9 @@ class AllOperationsModelTest {
         }
         boolean idle = day > dayBefore && active.getValue() < day;
         if (cluster.holds(key)) {
-          assertThat(idle && !hadHeavyHitters).as("%s outlives its TTL", key).isFalse();
+          assertThat(idle && !hadHeavyHitters && !hasLateTtlStart)
+              .as("%s outlives its TTL", key)
+              .isFalse();
         } else {
           assertThat(idle || !model.hasCounts(key))
               .as("%s was idle before it expired", key)
@@ -639,6 +650,7 @@ class AllOperationsModelTest {
       cluster.assertOwnersEqualReplicas();
       if (!definition.hasKeyTtlMillis() && random.nextBoolean()) {
         definition.setKeyTtlMillis(DAY);
+        hasLateTtlStart |= wrongJumps > 0;
         model.markAllActive(now);
       }
       cluster = cluster.restored(1 << random.nextInt(3), definition, now);

@@ -48,6 +48,11 @@ final class TimeReturnTest {
     definition.addMetricsBuilder().setName("views");
     definition
         .addMetricsBuilder()
+        .setName("wide")
+        .getFixedWindowBuilder()
+        .setBucketMillis(HOUR / 4);
+    definition
+        .addMetricsBuilder()
         .setName("calls")
         .getSlidingWindowBuilder()
         .setHorizonMillis(60 * SECOND);
@@ -123,6 +128,24 @@ final class TimeReturnTest {
     assertThat(send(two, "a", "order-1", now)).isEmpty();
 
     assertThat(send(two.restored(2, definition, now), "a", "order-1", now)).containsExactly(0);
+  }
+
+  @Test
+  void aReturnOnTheDayOfARepairKeepsTheWideBucketsBetweenThem() {
+    jump(/* confirmed= */ true);
+    write("wide");
+    returnTime(/* repair= */ true);
+    now += HOUR;
+    Interval between =
+        new Interval(WindowLevel.MINUTE, new BucketWidth(HOUR / 4), now, now + HOUR / 4);
+    write("wide");
+    now += HOUR;
+    jump(/* confirmed= */ false);
+    write("wide");
+    returnTime(/* repair= */ false);
+    write("wide");
+
+    assertThat(reads().kept(Batches.UID, "wide", between).keeps(between)).isTrue();
   }
 
   /** Returns the duplicate rows. */

@@ -85,7 +85,7 @@ final class RecoveredBatch {
     }
     if (watermarkMillis != Long.MAX_VALUE) {
       time.capExpiry(Long.MAX_VALUE);
-      namespace.retention().rewind(watermarkMillis);
+      namespace.retention().lowerWatermark(watermarkMillis);
     }
   }
 }

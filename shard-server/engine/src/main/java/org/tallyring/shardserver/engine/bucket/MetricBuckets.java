@@ -345,9 +345,11 @@ public final class MetricBuckets {
         pageIn(level, Long.MIN_VALUE, edge(level));
       }
     }
-    // A bucket that is wider than a minute would straddle the new cutoff.
+    // A bucket that is wider than a minute would straddle the new cutoff. Only this level's cutoff
+    // counts: that of days stays ahead for a day after a repair, while newer buckets fill.
     if (finestFromMillis > timeMillis
-        || (expired && width.millis() > BucketWidth.MINUTE.millis())) {
+        || (edge(WindowLevel.MINUTE) > timeMillis
+            && width.millis() > BucketWidth.MINUTE.millis())) {
       finestFromMillis = width.endAtOrAfter(WindowLevel.MINUTE, timeMillis + 1);
     }
     return expired;

@@ -310,16 +310,20 @@ public final class MetricCounts {
   }
 
   /** See {@link NamespaceRetention#rewind}. */
-  void rewind(long timeMillis) {
+  void reopen(long timeMillis) {
     if (buckets.rewind(timeMillis)) {
       noteGaps();
-    }
-    if (log != null && log.rewind(timeMillis) && slides) {
-      since = since.with(NOTHING_MISSING, timeMillis);
     }
     since =
         new CountedSince(
             Math.min(since.totalMillis(), timeMillis), Math.min(since.windowsMillis(), timeMillis));
+  }
+
+  /** See {@link NamespaceRetention#lowerWatermark}. */
+  void lowerWatermark(long timeMillis) {
+    if (log != null && log.rewind(timeMillis) && slides) {
+      since = since.with(NOTHING_MISSING, timeMillis);
+    }
     writer.reset();
   }
 

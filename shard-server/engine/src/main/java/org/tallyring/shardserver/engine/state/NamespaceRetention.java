@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.List;
+import java.util.function.Consumer;
 import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
@@ -141,18 +142,28 @@ public final class NamespaceRetention {
    * it. The counts of later times stay in their buckets, and what has expired stays expired.
    */
   public void rewind(long timeMillis) {
+    forEachMetric(metric -> metric.reopen(timeMillis));
+    edges.rewind(namespace.calendar(), timeMillis);
+    lowerWatermark(timeMillis);
+  }
+
+  /** The part of {@link #rewind} that suffices if the later times have expired nothing. */
+  public void lowerWatermark(long timeMillis) {
     watermarkMillis = timeMillis;
     expiryMillis = Math.min(expiryMillis, timeMillis);
+    forEachMetric(metric -> metric.lowerWatermark(timeMillis));
+    namespace.metrics().forEach(metric -> metric.revisions().invalidateResults());
+    namespace.thresholds().spans().forEach(rule -> rule.rewind(timeMillis));
+  }
+
+  private void forEachMetric(Consumer<MetricCounts> action) {
     for (MetricCounts metric : namespace.metrics()) {
-      metric.rewind(timeMillis);
-      metric.revisions().invalidateResults();
+      action.accept(metric);
       LabelledCounts byLabel = namespace.labelled(metric.name());
       if (byLabel != null) {
-        byLabel.counts().rewind(timeMillis);
+        action.accept(byLabel.counts());
       }
     }
-    edges.rewind(namespace.calendar(), timeMillis);
-    namespace.thresholds().spans().forEach(rule -> rule.rewind(timeMillis));
   }
 
   /**
