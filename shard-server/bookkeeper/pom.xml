@@ -45,6 +45,11 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-testkit</artifactId>
       <scope>test</scope>
     </dependency>
