@@ -132,7 +132,7 @@ final class QueryRun {
     CompletableFuture<Page> present =
         subject.isEmpty()
             ? new RankingPages(plan, scans, cursor).top(time)
-            : new KeyRank(plan, scans)
+            : new RankLookup(plan, scans)
                 .in(time, plan.request().getNeighbors())
                 .thenApply(result -> new Page(result, cursor));
     if (earlier == null) {
@@ -141,7 +141,7 @@ final class QueryRun {
     CompletableFuture<PeriodResult> before =
         subject.isEmpty()
             ? new EarlierRanks(plan, scans).of(earlier, present.thenApply(Page::result))
-            : new KeyRank(plan, scans).in(earlier, 0);
+            : new RankLookup(plan, scans).in(earlier, 0);
     return present.thenCombine(
         before, (page, compared) -> ResultTree.build(plan, page.result(), compared, page.cursor()));
   }

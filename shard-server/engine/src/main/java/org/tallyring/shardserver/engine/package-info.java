@@ -12,11 +12,11 @@
  *   <li>{@code range} holds the namespaces, and {@code state} the metrics and threshold rules of
  *       one.
  *   <li>{@code strategy} defines how a metric counts, and {@code label} numbers its label values.
+ *   <li>{@code event} holds the event log.
  *   <li>{@code bucket} indexes the buckets of a metric, and {@code counts} stores one bucket.
- *   <li>{@code heap} selects the top keys, and {@code event} holds the event log.
+ *   <li>{@code heap} selects the top keys, and {@code slot} reads counts by key slot.
  *   <li>{@code batch} decodes and validates batches.
- *   <li>{@code slot}, {@code layer}, {@code key}, {@code time} and {@code deduplication} are
- *       self-contained data structures.
+ *   <li>{@code layer}, {@code deduplication}, {@code key} and {@code time} are data structures.
  * </ol>
  */
 @NullMarked

@@ -7,10 +7,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
-import org.tallyring.shardserver.engine.label.LabelSets;
 
 /**
- * Append-only storage of the key slot and combination of each {@linkplain LabelSets label set}.
+ * Append-only storage of the key slot and combination of each label set.
  *
  * <p>Pages hold {@value #PAGE_SLOTS} sets. Growing copies only the first page, and a frozen view
  * shares all pages. Combinations have their own array, because a sum over all keys reads nothing

@@ -16,7 +16,7 @@ import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.PeriodResult;
 
 /** Finds the rank of one key, and its neighbors. */
-record KeyRank(QueryPlan plan, QueryScans scans) {
+record RankLookup(QueryPlan plan, QueryScans scans) {
 
   /**
    * The key's range returns its value, and then every range counts the keys that rank before it.
