@@ -4,7 +4,8 @@ import { accept, connect, disconnect, fakeServer, hang, keysOf, respond } from "
 
 const quotas = [{ count: "10", remaining: "0", reset: "2026-12-01T00:00:00Z" }];
 const daily = { maximum: 10, per: "day", timeout: 20_000 };
-const rejected = (reason, fields) => respond(200, { rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
+const rejected = (reason, fields) =>
+  respond(200, { applied: 0, duplicate: 0, rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
 
 test("values wait for the retry of an earlier value", async (t) => {
   const server = await fakeServer(t, [
