@@ -144,19 +144,20 @@ final class ArchitectureTest {
               "org.tallyring.shardserver.peer..",
               "org.tallyring.shardserver.server..");
 
-  /** The packages that do the work of the gRPC endpoints. Only those use them. */
+  /** The packages that do the work of the gRPC endpoints. The server composes both. */
   private static final String[] SERVICES =
       Stream.of("write", "read", "view", "event", "audit", "correction", "admin", "snapshot")
           .map(name -> "org.tallyring.shardserver." + name)
           .toArray(String[]::new);
 
   @ArchTest
-  static final ArchRule onlyEndpointsUseServices =
+  static final ArchRule onlyEndpointsAndTheServerUseServices =
       noClasses()
           .that()
           .resideOutsideOfPackages(SERVICES)
           .and()
-          .resideOutsideOfPackage("org.tallyring.shardserver.grpc")
+          .resideOutsideOfPackages(
+              "org.tallyring.shardserver.grpc", "org.tallyring.shardserver.server")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(SERVICES);
