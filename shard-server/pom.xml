@@ -88,6 +88,12 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
+    <!-- ZooKeeper's client needs it for TLS. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-classes-epoll</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- An embedded ZooKeeper server does not start without these two. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>

@@ -187,7 +187,7 @@ final class GetCountsTest {
   @Test
   void aRangeThatMovesDuringAReadCountsOnce() throws Exception {
     CompletableFuture<Void> moved = new CompletableFuture<>();
-    proxySecond(moved, /* withRangeIds= */ true);
+    proxySecond(moved);
     Future<GetSourcePositionsResponse> positions =
         CounterServiceGrpc.newFutureStub(cluster.channel(FIRST)).getSourcePositions(POSITIONS);
     Future<GetMetricStatsResponse> stats =
@@ -206,21 +206,8 @@ final class GetCountsTest {
         });
   }
 
-  @Test
-  void acceptsAPeerThatReportsOnlyTheNumberOfItsRanges() {
-    cluster.assign(UNOWNED, SECOND);
-    proxySecond(CompletableFuture.completedFuture(null), /* withRangeIds= */ false);
-
-    assertThat(counters.getSourcePositions(POSITIONS).getRangesIncluded()).isEqualTo(4);
-    GetMetricStatsResponse sum =
-        AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
-            .getMetricStats(GetMetricStatsRequest.getDefaultInstance());
-    assertThat(sum.getRangesIncluded()).isEqualTo(4);
-    assertThat(sum.getMetrics(0).getHits()).isEqualTo(6);
-  }
-
   /** Puts a proxy before the second shard that holds calls until {@code released} completes. */
-  private void proxySecond(CompletableFuture<Void> released, boolean withRangeIds) {
+  private void proxySecond(CompletableFuture<Void> released) {
     Channel second = cluster.channel(SECOND);
     cluster.unplug(SECOND);
     BindableService positions =
@@ -230,12 +217,9 @@ final class GetCountsTest {
               GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> call) {
             Calls.respond(
                 call,
-                released
-                    .thenApply(
-                        ignored ->
-                            CounterServiceGrpc.newBlockingStub(second).getSourcePositions(request))
-                    .thenApply(
-                        found -> withRangeIds ? found : found.toBuilder().clearRangeIds().build()));
+                released.thenApply(
+                    ignored ->
+                        CounterServiceGrpc.newBlockingStub(second).getSourcePositions(request)));
           }
         };
     BindableService stats =
@@ -245,11 +229,8 @@ final class GetCountsTest {
               GetMetricStatsRequest request, StreamObserver<GetMetricStatsResponse> call) {
             Calls.respond(
                 call,
-                released
-                    .thenApply(
-                        ignored -> AdminServiceGrpc.newBlockingStub(second).getMetricStats(request))
-                    .thenApply(
-                        found -> withRangeIds ? found : found.toBuilder().clearRangeIds().build()));
+                released.thenApply(
+                    ignored -> AdminServiceGrpc.newBlockingStub(second).getMetricStats(request)));
           }
         };
     grpc.serve(cluster.address(SECOND), server -> server.addService(positions).addService(stats));

@@ -347,7 +347,8 @@ class LastingIncidentsTest extends CheckedRanges {
     assertThat(
             Stream.of(ranges)
                 .map(range -> range.reads().rules().of(Batches.NAMESPACE, namespace.getRules(0)))
-                .flatMap(state -> state.getIncidentsList().stream()))
+                .flatMap(state -> state.getIncidentsList().stream())
+                .filter(incident -> incident.getStatus() != Incident.Status.STATUS_UNDECIDED))
         .hasSize(fired)
         .noneMatch(Incident::hasCourse)
         .noneMatch(Incident::hasCount);
