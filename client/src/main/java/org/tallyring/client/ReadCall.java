@@ -112,13 +112,15 @@ final class ReadCall<A> {
   }
 
   /** Fails the call if the loop has not, because it is blocked. From any thread. */
-  void expire() {
+  void expire(List<String> servers) {
     String error = lastError;
     result.completeExceptionally(
         TallyringException.definite(
             ErrorReason.ERROR_REASON_DEADLINE,
             "no response before the deadline, and the client's thread is late"
-                + (error == null ? "" : "; last error from " + error)));
+                + (error == null
+                    ? "; the servers are " + String.join(", ", servers)
+                    : "; last error from " + error)));
   }
 
   private void next() {

@@ -221,7 +221,8 @@ final class Reader implements AutoCloseable {
       ReadRequest<R, ?> request, ReadCall<R> call, Duration timeout) {
     CompletableFuture<R> result = call.result();
     register(new Operation(call::cancel, result::completeExceptionally), result);
-    timer.onTimeout(result, timeout, () -> timer.onTimeout(result, GRACE, call::expire));
+    Runnable expire = () -> call.expire(feed.seeds());
+    timer.onTimeout(result, timeout, () -> timer.onTimeout(result, GRACE, expire));
     long startedAt = loop.nanoTime();
     loop.supervise(
         result

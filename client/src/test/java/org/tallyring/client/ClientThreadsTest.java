@@ -96,7 +96,8 @@ final class ClientThreadsTest {
     loop.execute(unblocked::join);
     try (TallyringClient client = connect(Duration.ofMillis(50), this::collect)) {
       try {
-        assertThatThrownBy(() -> client.count("clicks", "a")).hasMessageContaining("deadline");
+        assertThatThrownBy(() -> client.count("clicks", "a"))
+            .hasMessageContainingAll("deadline", cluster.address(0));
         assertThatThrownBy(client.async().query(Query.of("clicks"))::join)
             .hasMessageContaining("deadline");
         Quota quota = Quota.per(1, WindowLevel.DAY).timeout(Duration.ofMillis(50));
