@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Tier;
 
 /** The cluster page. */
@@ -53,7 +54,7 @@ final class ClusterPageIT {
     tab.assertRows(
         "#summary li:not(:last-child)",
         "strong",
-        List.of("8 of 8", "1 of 1", "1", "no failure", "7"));
+        List.of("8 of 8", "1 of 1", "1", "no failure", String.valueOf(StorageFormat.LATEST)));
     assertThat(tab.find("#node-rows tr"))
         .hasText(Pattern.compile("^standalone.*it is the only process.*% of .*iB.*% of .*iB"));
     await()
