@@ -1,6 +1,7 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +30,13 @@ final class FullDiskIT extends FullDiskScenario {
       ClusterApi api = cluster.api();
       awaitWrite(api);
       load(api, 8, 6_000);
-      disk.leaveFree(15_000_000);
+      // The bookie is still freeing its journal, so the other program must take that space too.
+      await()
+          .until(
+              () -> {
+                disk.leaveFree(15_000_000);
+                return write(api).status() == 507;
+              });
       awaitRejections(api);
       assertThat(cluster.tally().run("record", "lamp").stderr())
           .containsPattern(
