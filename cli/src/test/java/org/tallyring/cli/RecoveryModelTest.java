@@ -163,7 +163,7 @@ final class RecoveryModelTest {
     List<Increment> events = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       String key = key();
-      long units = 1 + random.nextInt(9);
+      long units = 1L + random.nextInt(9);
       int kind = random.nextInt(5);
       boolean isTimed = kind != 0 && random.nextBoolean();
       Instant time = isTimed ? time() : Instant.now();

@@ -353,7 +353,7 @@ class AllOperationsModelTest {
       // Heavy hitters do not track the activity of every key, so the wrong time may have no effect.
       Predicate<Hit> counts =
           hit ->
-              hit.timeMillis > now && metric(metric).hasHeavyHitters()
+              (hit.timeMillis > now && metric(metric).hasHeavyHitters())
                   ? model.counted.add(hit)
                   : model.add(hit, now, HORIZON);
       send(archived, inArchive, false, asRecovered, counts);
