@@ -8,8 +8,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event as unparsed strings, which {@link RowParser} converts to an {@link InputRow}. A field is
- * null if the input has no such column.
+ * One event as unparsed strings, which {@link RowParser} converts to an {@link InputRow}. A field
+ * is null if the input has no such column.
  *
  * @param line the 1-based number of the row's first line
  * @param keyParts the cells of the key columns
