@@ -7,6 +7,7 @@ import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.UpgradeRequest;
 import org.tallyring.proto.v1.UpgradeResponse;
+import org.tallyring.shardserver.history.StorageFormat;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -62,9 +63,10 @@ public final class UpgradeCommand {
     public void run() {
       UpgradeResponse held =
           callAdmin(stub -> stub.holdUpgrade(UpgradeRequest.getDefaultInstance()));
+      // A shard that is not upgraded yet does not know the next format.
       print(
           held,
-          held.getStorageFormat() < held.getNewestFormat()
+          held.getStorageFormat() < Math.max(held.getNewestFormat(), StorageFormat.LATEST)
               ? "is held, so you can roll back to the previous release"
               : "is held for the next upgrade; earlier releases cannot read it");
     }

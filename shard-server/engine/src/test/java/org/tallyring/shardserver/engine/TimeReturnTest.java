@@ -131,15 +131,15 @@ final class TimeReturnTest {
   }
 
   @Test
-  void aReturnOnTheDayOfARepairKeepsTheWideBucketsBetweenThem() {
+  void aReturnInTheHourOfARepairKeepsTheWideBucketsBetweenThem() {
     jump(/* confirmed= */ true);
     write("wide");
     returnTime(/* repair= */ true);
-    now += HOUR;
+    now += HOUR / 4;
     Interval between =
         new Interval(WindowLevel.MINUTE, new BucketWidth(HOUR / 4), now, now + HOUR / 4);
     write("wide");
-    now += HOUR;
+    now += HOUR / 4;
     jump(/* confirmed= */ false);
     write("wide");
     returnTime(/* repair= */ false);

@@ -346,7 +346,7 @@ public final class MetricBuckets {
       }
     }
     // A bucket that is wider than a minute would straddle the new cutoff. Only this level's cutoff
-    // counts: that of days stays ahead for a day after a repair, while newer buckets fill.
+    // counts: those of hours and days stay ahead after a repair, while newer buckets fill.
     if (finestFromMillis > timeMillis
         || (edge(WindowLevel.MINUTE) > timeMillis
             && width.millis() > BucketWidth.MINUTE.millis())) {
