@@ -2,6 +2,7 @@ package org.tallyring.access;
 
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import java.util.Objects;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,23 @@ public final class AuthorizationContext {
    */
   public static @Nullable AuthorizationContext current() {
     return KEY.get();
+  }
+
+  /**
+   * Authorizes a request that the current call carries, as its own call would be.
+   *
+   * @param method the full name of its method
+   * @throws StatusRuntimeException if the caller lacks the role
+   */
+  public static void requireCarried(String method, Object request) {
+    AuthorizationContext carrier = current();
+    if (carrier != null) {
+      RequiredPermission needed = Objects.requireNonNull(RpcPermissions.of(method));
+      RequestNamespaces.each(
+          request,
+          RequestNamespaces.fallback(needed),
+          namespace -> needed.require(carrier.caller, namespace));
+    }
   }
 
   public Caller caller() {

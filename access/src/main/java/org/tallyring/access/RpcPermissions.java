@@ -10,6 +10,7 @@ import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.proto.v1.ReadRoundServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
@@ -41,6 +42,9 @@ public final class RpcPermissions {
 
     put(QueryServiceGrpc.getQueryMethod(), RequiredPermission.of(Role.READ));
     put(QueryServiceGrpc.getWatchQueryMethod(), RequiredPermission.of(Role.READ));
+
+    // Each read of a round is authorized as its own call would be.
+    put(ReadRoundServiceGrpc.getReadRoundMethod(), RequiredPermission.AUTHENTICATED);
 
     // Every client needs the topology to route its requests.
     put(TopologyServiceGrpc.getGetTopologyMethod(), RequiredPermission.AUTHENTICATED);

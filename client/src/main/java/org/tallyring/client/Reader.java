@@ -23,6 +23,7 @@ import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.round.RoundChannels;
 import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
@@ -68,6 +69,7 @@ final class Reader implements AutoCloseable {
   private final Duration deadline;
   private final TopologyFeed feed;
   private final ShardChannels channels;
+  private final RoundChannels rounds;
   private final EventLoop loop;
   private final TimerThread timer;
   private final ServerOrder order = new ServerOrder();
@@ -92,6 +94,7 @@ final class Reader implements AutoCloseable {
     this.feed = feed;
     this.channels = channels;
     this.loop = loop;
+    rounds = new RoundChannels(loop);
     this.timer = timer;
     this.callbacks = callbacks;
     this.random = random;
@@ -194,7 +197,7 @@ final class Reader implements AutoCloseable {
   }
 
   private Channel channel(String address) {
-    return feed.withinCluster(address, channels.channel(address));
+    return rounds.combining(address, feed.withinCluster(address, channels.channel(address)));
   }
 
   private void demote(String address) {

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.Departure;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.round.RoundChannels;
+import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
@@ -48,6 +50,7 @@ public final class ShardCalls {
           Status.Code.UNKNOWN);
 
   private final Cluster cluster;
+  private final RoundChannels rounds;
   private final AtomicInteger nextIndex = new AtomicInteger();
   private final Map<String, InProcessShard> inProcessShards = new ConcurrentHashMap<>();
 
@@ -60,7 +63,13 @@ public final class ShardCalls {
   /** The shards that have had no successful call since one timed out or could not connect. */
   private final Set<String> silentAddresses = ConcurrentHashMap.newKeySet();
 
-  public ShardCalls(Cluster cluster) {
+  /**
+   * Creates the calls of an aggregator.
+   *
+   * @param scheduler starts the rounds in which concurrent small reads travel to a shard
+   */
+  public ShardCalls(Cluster cluster, Scheduler scheduler) {
+    rounds = new RoundChannels(scheduler);
     this.cluster = cluster;
   }
 
@@ -107,7 +116,10 @@ public final class ShardCalls {
     Departure departure = new Departure();
     ClientCall<Q, R> call;
     try {
-      call = cluster.channel(address).newCall(method, departure.with(options));
+      call =
+          rounds
+              .combining(address, cluster.channel(address))
+              .newCall(method, departure.with(options));
     } catch (IllegalStateException | IllegalArgumentException unreachable) {
       return CompletableFuture.failedFuture(
           Errors.retryable(

@@ -2,6 +2,7 @@ package org.tallyring.aggregator.grpc;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.RecordCalls;
@@ -49,16 +50,19 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   @Override
   public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> observer) {
-    UnaryReply.of(
-        calls.toAny(
-            CounterServiceGrpc.getGetCountsMethod(),
-            request,
-            UnaryReply.timeout(),
-            Retry.SAFE,
-            request.getKeysCount() == 1
-                ? ownerAddress(request.getNamespace(), request.getKeys(0))
-                : null),
-        observer);
+    UnaryReply.of(counts(request), observer);
+  }
+
+  /** Serves GetCounts. Must run on the thread that handles the call. */
+  public CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
+    return calls.toAny(
+        CounterServiceGrpc.getGetCountsMethod(),
+        request,
+        UnaryReply.timeout(),
+        Retry.SAFE,
+        request.getKeysCount() == 1
+            ? ownerAddress(request.getNamespace(), request.getKeys(0))
+            : null);
   }
 
   @Override

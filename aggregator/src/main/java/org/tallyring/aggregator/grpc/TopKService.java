@@ -3,6 +3,7 @@ package org.tallyring.aggregator.grpc;
 import com.google.common.collect.Lists;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.tallyring.aggregator.query.Queries;
@@ -83,21 +84,32 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
 
   @Override
   public void getRank(GetRankRequest request, StreamObserver<GetRankResponse> call) {
-    reply(
-        () -> {
-          RequestChecks.checkKey("key", request.getKey());
-          return query(
-                  request.getNamespace(),
-                  request.getMetric(),
-                  request.getWindow(),
-                  request.getRequireComplete())
-              .setRankOf(request.getKey())
-              .setNeighbors(request.getNeighbors())
-              .setComparePrevious(request.getComparePrevious())
-              .setCompareValue(request.getCompareValue());
-        },
-        result -> TopKResponses.rank(request, result),
-        call);
+    try {
+      UnaryReply.of(rank(request), call);
+    } catch (StatusRuntimeException invalid) {
+      call.onError(invalid);
+    }
+  }
+
+  /**
+   * Serves GetRank.
+   *
+   * @throws StatusRuntimeException if the key or the window is invalid
+   */
+  public CompletableFuture<GetRankResponse> rank(GetRankRequest request) {
+    RequestChecks.checkKey("key", request.getKey());
+    return queries.run(
+        query(
+                request.getNamespace(),
+                request.getMetric(),
+                request.getWindow(),
+                request.getRequireComplete())
+            .setRankOf(request.getKey())
+            .setNeighbors(request.getNeighbors())
+            .setComparePrevious(request.getComparePrevious())
+            .setCompareValue(request.getCompareValue())
+            .build(),
+        result -> TopKResponses.rank(request, result));
   }
 
   @Override

@@ -100,7 +100,7 @@ final class CachedScans {
         endMillis <= nowMillis - Namespaces.latenessMillis(namespace) - SETTLING_MILLIS;
     boolean cached =
         !RequestChecks.isPaged(plan.request())
-            && plan.request().getRankOf().isEmpty()
+            && !RequestChecks.hasRanks(plan.request())
             && plan.request().getKeysCount() == 0;
     ScanRequest built = request.setNamespace(namespace.getName()).setReuse(!cached).build();
     Duration lifetime =

@@ -18,6 +18,7 @@ import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.PageCursor;
+import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -52,6 +53,7 @@ public final class Queries {
   private final ShardCalls calls;
   private final CachedScans scans;
   private final QueryMetrics metrics;
+  private final RankRounds ranks;
   private final KnownRetention retention = new KnownRetention(System::nanoTime);
   private final SecureRandom random = new SecureRandom();
 
@@ -69,7 +71,10 @@ public final class Queries {
       ShardCalls calls,
       ClusterScans scans,
       ScanCache cache,
-      QueryMetrics metrics) {
+      QueryMetrics metrics,
+      Scheduler scheduler) {
+    ranks =
+        new RankRounds(scheduler, (request, abandoned) -> run(request, metrics.begin(), abandoned));
     this.clock = clock;
     this.namespaces = namespaces;
     this.collected = collected;
@@ -94,7 +99,12 @@ public final class Queries {
             && request.getStep() == Window.WINDOW_UNSPECIFIED;
     CompletableFuture<Void> abandoned = new CompletableFuture<>();
     CompletableFuture<R> result =
-        run(request, sample, abandoned)
+        CompletableFuture.completedFuture(request)
+            .thenCompose(
+                same ->
+                    RankRounds.accepts(request)
+                        ? ranks.run(request, abandoned)
+                        : run(request, sample, abandoned))
             .whenComplete(
                 (response, failure) -> {
                   if (measured && failure == null) {

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.query;
 
-import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -127,10 +126,10 @@ final class QueryRun {
   }
 
   private CompletableFuture<QueryResponse> tree(TimedScan time) {
-    ByteString subject = plan.request().getRankOf();
+    boolean ofRanks = RequestChecks.hasRanks(plan.request());
     TimedScan earlier = time.earlier();
     CompletableFuture<Page> present =
-        subject.isEmpty()
+        !ofRanks
             ? new RankingPages(plan, scans, cursor).top(time)
             : new RankLookup(plan, scans)
                 .in(time, plan.request().getNeighbors())
@@ -139,7 +138,7 @@ final class QueryRun {
       return present.thenApply(page -> ResultTree.build(plan, page.result(), null, page.cursor()));
     }
     CompletableFuture<PeriodResult> before =
-        subject.isEmpty()
+        !ofRanks
             ? new EarlierRanks(plan, scans).of(earlier, present.thenApply(Page::result))
             : new RankLookup(plan, scans).in(earlier, 0);
     return present.thenCombine(

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.plan.Extent;
 import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.PeriodResult;
 
@@ -62,7 +63,7 @@ record QueryScans(
     ScanRequest.Builder request =
         ScanRequest.newBuilder()
             .setPlan(time.scan().toBuilder().clearKeys().addAllKeys(keys))
-            .setRowOnly(!plan.request().getRankOf().isEmpty())
+            .setRowOnly(RequestChecks.hasRanks(plan.request()))
             .setRows(RowSelection.newBuilder().setK(keys.size()));
     return scan(time, request)
         .thenApply(
@@ -83,6 +84,7 @@ record QueryScans(
             .setRows(
                 RowSelection.newBuilder()
                     .addAllProbes(probes)
+                    .setAllCurrent(plan.request().getRanksOfCount() > 0)
                     .setNeighbors(neighbors)
                     .setEqualTies(plan.hasEqualTies())));
   }

@@ -1,65 +1,108 @@
 package org.tallyring.aggregator.query;
 
 import com.google.protobuf.ByteString;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.PeriodResult;
 
-/** Finds the rank of one key, and its neighbors. */
+/** Finds the ranks of keys, and the neighbors of one. */
 record RankLookup(QueryPlan plan, QueryScans scans) {
-
   /**
-   * The key's range returns its value, and then every range counts the keys that rank before it.
+   * The ranges of the keys return their values, and then every range counts the keys that rank
+   * before each. So any number of keys takes two rounds.
    */
   CompletableFuture<PeriodResult> in(TimedScan time, int neighbors) {
-    ByteString key = plan.request().getRankOf();
-    boolean excluded = time.scan().getKeysCount() > 0 && !time.scan().getKeysList().contains(key);
-    CompletableFuture<ScanResponse> value =
-        excluded
+    Set<ByteString> allowed = Set.copyOf(time.scan().getKeysList());
+    List<ByteString> keys =
+        RequestChecks.rankedKeys(plan.request()).stream()
+            .distinct()
+            .filter(key -> allowed.isEmpty() || allowed.contains(key))
+            .toList();
+    CompletableFuture<ScanResponse> values =
+        keys.isEmpty()
             ? CompletableFuture.completedFuture(ScanResponse.getDefaultInstance())
-            : scans.lookUp(time, List.of(key));
-    return value.thenCompose(
-        lookup -> {
-          List<Probe> probes =
-              KeyRows.probes(lookup, (group, any) -> true).stream()
-                  .map(
-                      probe ->
-                          probe.toBuilder()
-                              .setRow(probe.getRow().toBuilder().setCurrent(true))
-                              .build())
-                  .toList();
-          BiFunction<List<Probe>, ClusterScans.Result, PeriodResult> result =
-              (located, found) -> {
-                Map<GroupId, List<QueryRow>> rows =
-                    KeyRows.located(plan, located, found.response());
-                KeyRows.addUnranked(plan, key, lookup, rows);
-                return scans.result(time, noNewerThan(lookup, found), rows);
-              };
-          return scans
-              .positions(time, probes, neighbors)
-              .thenCompose(
-                  found -> {
-                    if (neighbors == 0 || !plan.hasEqualTies()) {
-                      return CompletableFuture.completedFuture(result.apply(probes, found));
-                    }
-                    // A neighbor may share its rank with keys that are not returned.
-                    List<Probe> all = KeyRows.withNeighbors(probes, found.response());
-                    return scans
-                        .positions(time, all, 0)
-                        .thenApply(
-                            ranks -> result.apply(all, noNewerThan(found.response(), ranks)));
-                  });
-        });
+            : scans.lookUp(time, keys);
+    return values.thenCompose(
+        lookup ->
+            locate(time, lookup, neighbors)
+                .thenCombine(
+                    unranked(time, keys, lookup),
+                    (located, unranked) ->
+                        scans.result(
+                            time,
+                            noNewerThan(lookup, located.positions()),
+                            KeyRows.concat(
+                                KeyRows.located(
+                                    plan, located.probes(), located.positions().response()),
+                                unranked))));
+  }
+
+  private record Located(List<Probe> probes, ClusterScans.Result positions) {}
+
+  private CompletableFuture<Located> locate(TimedScan time, ScanResponse lookup, int neighbors) {
+    List<Probe> rows = KeyRows.probes(lookup, (group, any) -> true);
+    List<Probe> probes =
+        plan.request().getRanksOfCount() > 0
+            ? rows
+            : rows.stream()
+                .map(
+                    probe ->
+                        probe.toBuilder()
+                            .setRow(probe.getRow().toBuilder().setCurrent(true))
+                            .build())
+                .toList();
+    return scans
+        .positions(time, probes, neighbors)
+        .thenCompose(
+            found -> {
+              if (neighbors == 0 || !plan.hasEqualTies()) {
+                return CompletableFuture.completedFuture(new Located(probes, found));
+              }
+              // A neighbor may share its rank with keys that are not returned.
+              List<Probe> all = KeyRows.withNeighbors(probes, found.response());
+              return scans
+                  .positions(time, all, 0)
+                  .thenApply(ranks -> new Located(all, noNewerThan(found.response(), ranks)));
+            });
+  }
+
+  /**
+   * The rows of the keys that have counts but no rank, because a condition or a score excludes
+   * them. Only the sums of a lookup have those counts, so each such key needs its own.
+   */
+  private CompletableFuture<Map<GroupId, List<QueryRow>>> unranked(
+      TimedScan time, List<ByteString> keys, ScanResponse lookup) {
+    if (keys.size() == 1) {
+      return CompletableFuture.completedFuture(KeyRows.unranked(plan, keys.get(0), lookup));
+    }
+    CompletableFuture<Map<GroupId, List<QueryRow>>> rows =
+        CompletableFuture.completedFuture(Map.of());
+    ScanPlan scan = time.scan();
+    if (scan.getColumnsCount() > 1 || scan.getConditionsCount() > 0 || scan.hasScoring()) {
+      Set<ByteString> missing = new HashSet<>(keys);
+      KeyRows.probes(lookup, (group, any) -> true)
+          .forEach(ranked -> missing.remove(ranked.getRow().getKey()));
+      for (ByteString key : missing) {
+        rows =
+            rows.thenCombine(
+                scans.lookUp(time, List.of(key)).thenApply(own -> KeyRows.unranked(plan, key, own)),
+                KeyRows::concat);
+      }
+    }
+    return rows;
   }
 
   /** Dates a result by an earlier round too, because it repeats the counts that were read then. */

@@ -1,14 +1,14 @@
 package org.tallyring.aggregator.server;
 
-import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.BindableService;
 import io.grpc.Grpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.tallyring.access.AuthorizationContext;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.aggregator.cache.ScanCache;
@@ -37,6 +37,10 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.round.ReadRoundService;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.proto.v1.TopKServiceGrpc;
 
 /**
  * Wires together an aggregator's state and services. A server, usually {@link AggregatorServer},
@@ -52,6 +56,7 @@ public final class AggregatorServices implements AutoCloseable {
 
   private final AggregatorConfig config;
   private final EventLoop loop;
+  private final RequestLoops requestLoops;
   private final SeededCluster cluster;
   private final ShardCalls calls;
   private final RecordCalls writes;
@@ -65,6 +70,7 @@ public final class AggregatorServices implements AutoCloseable {
   private AggregatorServices(AggregatorConfig config) {
     loop = NetworkLoop.start("tallyring-aggregator");
     this.config = config;
+    requestLoops = new RequestLoops(loop);
     cluster =
         new SeededCluster(
             config.seeds(),
@@ -74,7 +80,7 @@ public final class AggregatorServices implements AutoCloseable {
                         .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
                         .intercept(new CallerPropagation())),
             loop);
-    calls = new ShardCalls(cluster);
+    calls = new ShardCalls(cluster, requestLoops);
     writes = new RecordCalls(cluster, calls);
     collected = new CollectedRankings(System::nanoTime);
     OpenRankings rankings = new OpenRankings(collected);
@@ -100,7 +106,8 @@ public final class AggregatorServices implements AutoCloseable {
             calls,
             new ClusterScans(cluster, calls, loop),
             new ScanCache(System::nanoTime, config.metrics()),
-            new QueryMetrics(config.metrics()));
+            new QueryMetrics(config.metrics()),
+            requestLoops);
     watches = new QueryWatches(queries, loop);
     admin =
         new ForwardedAdminService(
@@ -114,10 +121,24 @@ public final class AggregatorServices implements AutoCloseable {
 
   /** Returns the gRPC services. */
   public List<BindableService> grpcServices() {
+    var topK = new TopKService(queries, watches);
+    var counter = new ForwardedCounterService(cluster, calls, writes);
+    DirectMethods reads =
+        DirectMethods.NONE
+            .with(
+                CounterServiceGrpc.getGetCountsMethod(),
+                (request, deadline, cancelled) -> counter.counts(request))
+            .with(
+                TopKServiceGrpc.getGetRankMethod(),
+                (request, deadline, cancelled) -> topK.rank(request))
+            .with(
+                QueryServiceGrpc.getQueryMethod(),
+                (request, deadline, cancelled) -> queries.run(request, Function.identity()));
     return List.of(
         new QueryService(queries, watches),
-        new TopKService(queries, watches),
-        new ForwardedCounterService(cluster, calls, writes),
+        topK,
+        counter,
+        new ReadRoundService(reads, AuthorizationContext::requireCarried, requestLoops::current),
         admin,
         new TopologyService(cluster));
   }
@@ -148,17 +169,7 @@ public final class AggregatorServices implements AutoCloseable {
   }
 
   void addInProcessShard(String address, DirectMethods methods) {
-    calls.addInProcessShard(address, new InProcessShard(methods, loop, this::currentLoop));
-  }
-
-  /** A request continues on its own event loop, which has to write the response anyway. */
-  private Executor currentLoop() {
-    for (var worker : CommonPools.workerGroup()) {
-      if (worker.inEventLoop()) {
-        return worker;
-      }
-    }
-    return loop;
+    calls.addInProcessShard(address, new InProcessShard(methods, loop, requestLoops::current));
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

@@ -41,7 +41,7 @@ final class RenderedResults {
     // These results are computed for each request, and would only evict the others.
     boolean unique =
         request.getKeysCount() > 0
-            || !request.getRankOf().isEmpty()
+            || RequestChecks.hasRanks(request)
             || RequestChecks.isPaged(request);
     Rendered rendered = unique ? render(request, result, reply) : shared(request, result, reply);
     return reply.with(rendered.tag(), rendered.json());

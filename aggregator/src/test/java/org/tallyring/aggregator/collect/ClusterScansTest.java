@@ -56,7 +56,7 @@ final class ClusterScansTest {
   private final ManualEventLoop loop = new ManualEventLoop();
   private final FakeShards shards = new FakeShards(CLOCK, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
-  private final ShardCalls calls = new ShardCalls(cluster);
+  private final ShardCalls calls = new ShardCalls(cluster, loop);
   private final ClusterScans scans = new ClusterScans(cluster, calls, loop);
 
   @BeforeEach

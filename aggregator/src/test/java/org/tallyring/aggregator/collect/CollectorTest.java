@@ -64,7 +64,7 @@ final class CollectorTest {
           });
   private final OpenRankings rankings = new OpenRankings(collected);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-  private final ShardCalls calls = new ShardCalls(cluster);
+  private final ShardCalls calls = new ShardCalls(cluster, loop);
   private final Collector collector =
       new Collector(
           cluster,

@@ -23,7 +23,7 @@ final class NamespaceCacheTest {
   private final ManualEventLoop loop = new ManualEventLoop();
   private final FakeShards shards = new FakeShards(CLOCK, 4, "shard-1");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1");
-  private final NamespaceCache namespaces = new NamespaceCache(new ShardCalls(cluster), loop);
+  private final NamespaceCache namespaces = new NamespaceCache(new ShardCalls(cluster, loop), loop);
 
   @BeforeEach
   void start() {

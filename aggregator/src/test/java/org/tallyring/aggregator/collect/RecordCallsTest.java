@@ -38,6 +38,7 @@ final class RecordCallsTest {
   /** The addresses of the gRPC calls, and "direct" for the others. */
   private final List<String> called = new ArrayList<>();
 
+  private final ManualEventLoop loop = new ManualEventLoop();
   private final ShardCalls calls =
       new ShardCalls(
           new Cluster() {
@@ -59,8 +60,8 @@ final class RecordCallsTest {
 
             @Override
             public void doubt() {}
-          });
-  private final ManualEventLoop loop = new ManualEventLoop();
+          },
+          loop);
   private final RecordCalls writes = new RecordCalls(cluster, calls);
 
   @AfterEach

@@ -74,7 +74,7 @@ final class ShardCallsTest {
       counters.server.complete(server);
 
       assertThat(
-              new ShardCalls(cluster)
+              new ShardCalls(cluster, loop)
                   .toAny(
                       CounterServiceGrpc.getRecordMethod(),
                       RecordRequest.getDefaultInstance(),
@@ -171,7 +171,7 @@ final class ShardCallsTest {
       shards.join("shard-2", "127.0.0.1:" + isolated.getPort());
       shards.join("shard-3", "127.0.0.1:" + connected.getPort());
       await().until(() -> cluster.topology().addresses().size() == 3);
-      ShardCalls calls = new ShardCalls(cluster);
+      ShardCalls calls = new ShardCalls(cluster, loop);
 
       // Each call starts at another shard.
       for (int i = 0; i < 3; i++) {
@@ -218,7 +218,7 @@ final class ShardCallsTest {
         SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
       shards.join("shard-2", address);
       await().until(() -> cluster.topology().addresses().size() == 2);
-      ShardCalls calls = new ShardCalls(cluster);
+      ShardCalls calls = new ShardCalls(cluster, loop);
       CompletableFuture<RecordResponse> record =
           calls.toAny(
               CounterServiceGrpc.getRecordMethod(),
@@ -256,7 +256,7 @@ final class ShardCallsTest {
       try (SeededCluster cluster =
           new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
         await().until(() -> cluster.topology().addresses().size() == 2);
-        ShardCalls calls = new ShardCalls(cluster);
+        ShardCalls calls = new ShardCalls(cluster, loop);
         RecordRequest click =
             RecordRequest.newBuilder()
                 .addIncrements(

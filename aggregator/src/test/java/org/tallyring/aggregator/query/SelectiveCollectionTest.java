@@ -53,7 +53,7 @@ final class SelectiveCollectionTest {
   private final InstantSource clock = () -> NOW.plusNanos(loop.nanoTime());
   private final FakeShards shards = new FakeShards(clock, 4, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
-  private final ShardCalls calls = new ShardCalls(cluster);
+  private final ShardCalls calls = new ShardCalls(cluster, loop);
   private final CollectedRankings collected = new CollectedRankings(loop::nanoTime);
   private final OpenRankings rankings = new OpenRankings(collected);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -79,7 +79,8 @@ final class SelectiveCollectionTest {
           calls,
           new ClusterScans(cluster, calls, loop),
           new ScanCache(loop::nanoTime, registry),
-          new QueryMetrics(registry));
+          new QueryMetrics(registry),
+          loop);
 
   @BeforeEach
   void start() {

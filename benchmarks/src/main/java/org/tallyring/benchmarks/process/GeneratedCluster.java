@@ -1,6 +1,7 @@
 package org.tallyring.benchmarks.process;
 
 import com.google.common.collect.Maps;
+import io.grpc.Grpc;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.Socket;
@@ -13,12 +14,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.GetTopologyRequest;
@@ -58,7 +63,8 @@ public final class GeneratedCluster implements AutoCloseable {
   private final Path configs;
   private final int port;
   private final ServerProcesses servers;
-  private final ShardChannels channels = new ShardChannels();
+  private final ShardChannels channels =
+      new ShardChannels(address -> Grpc.newChannelBuilder(address, credentials().forChannel()));
   private final Map<String, Process> processes = new TreeMap<>();
 
   /**
@@ -103,6 +109,24 @@ public final class GeneratedCluster implements AutoCloseable {
     return layout;
   }
 
+  /**
+   * The directory with the CA and the tokens; empty unless it was created with {@code --secure}.
+   */
+  public Optional<Path> security() {
+    return Optional.of(configs.resolve("security")).filter(Files::exists);
+  }
+
+  /** The administrator's credentials. */
+  public Credentials credentials() {
+    return security()
+        .map(
+            files ->
+                Credentials.of(
+                    CertificateFiles.open(null, null, files.resolve("ca.pem")),
+                    ShownToken.in(files.resolve("admin.token"))))
+        .orElse(Credentials.NONE);
+  }
+
   /** Writes the configuration, unless it exists. */
   public void init(String... initOptions) throws IOException, InterruptedException {
     List<String> init =
@@ -110,8 +134,10 @@ public final class GeneratedCluster implements AutoCloseable {
             List.of(tally.toString(), "init", "cluster", configs.toString(), "--port=" + port));
     if (layout != Layout.ONE_HOST) {
       String hosts = layout.machines().stream().map(Layout::host).collect(Collectors.joining(","));
-      Collections.addAll(
-          init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts, "--no-secure");
+      Collections.addAll(init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts);
+      if (!List.of(initOptions).contains("--secure")) {
+        init.add("--no-secure");
+      }
     }
     Collections.addAll(init, initOptions);
     if (!Files.exists(configs)) {
@@ -278,7 +304,7 @@ public final class GeneratedCluster implements AutoCloseable {
       return !topology.getOutOfTouch()
           && ranges.stream().allMatch(GeneratedCluster::isSettled)
           && ranges.stream().map(RangeOwnership::getOwner).distinct().count() == SERVERS
-          && zooKeeperStatus(machine).contains("Mode: ")
+          && (security().isPresent() || zooKeeperStatus(machine).contains("Mode: "))
           && writableBookies() == SERVERS;
     } catch (StatusRuntimeException unavailable) {
       return false;

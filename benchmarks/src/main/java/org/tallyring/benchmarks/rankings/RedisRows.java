@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.tallyring.benchmarks.rankings.Callers.Caller;
@@ -61,6 +62,28 @@ final class RedisRows {
                   Duration.ofSeconds(1),
                   1,
                   List.of()));
+    }
+  }
+
+  /** Measures threads that each wait for a command on random keys, on a connection of their own. */
+  static double waitingRate(String command, RedisServer redis, Events events, Duration length)
+      throws IOException {
+    try (Closer closer = Closer.create()) {
+      RespConnection writer = closer.register(redis.connect());
+      load(writer, ALL_TIME, events.keysOfHours(0, Events.HOURS));
+      List<Callable<?>> calls = new ArrayList<>();
+      for (int i = 0; i < WaitingThreads.COUNT; i++) {
+        RespConnection connection = closer.register(redis.connect());
+        calls.add(() -> connection.call(command, ALL_TIME, events.anyKey()));
+      }
+      double[] rate = new double[1];
+      SteadyWrites.during(
+          count -> increment(writer, ALL_TIME, events, count),
+          () -> {
+            WaitingThreads.rate(calls, length.dividedBy(2));
+            rate[0] = WaitingThreads.rate(calls, length);
+          });
+      return rate[0];
     }
   }
 

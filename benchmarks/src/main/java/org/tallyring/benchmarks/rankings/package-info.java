@@ -1,4 +1,4 @@
-/** Measures ranks and sliding rankings under writes, compared with Redis. */
+/** Measures counts, ranks and sliding rankings under writes, compared with Redis. */
 @NullMarked
 package org.tallyring.benchmarks.rankings;
 

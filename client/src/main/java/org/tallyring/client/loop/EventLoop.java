@@ -1,8 +1,7 @@
 package org.tallyring.client.loop;
 
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import org.tallyring.proto.round.Scheduler;
 
 /**
  * A single thread and its clock. State that is confined to one loop needs no locks, and a manual
@@ -12,14 +11,11 @@ import java.util.concurrent.Executor;
  * task that throws is logged as a bug, and stops the loop only after {@link #stopOnFailure}. After
  * {@link #close()}, tasks are dropped silently, because network responses may still arrive.
  */
-public interface EventLoop extends Executor, AutoCloseable {
+public interface EventLoop extends Scheduler, AutoCloseable {
 
   /** Queues a task. */
   @Override
   void execute(Runnable task);
-
-  /** Runs a task once, after {@code delay}. */
-  void schedule(Runnable task, Duration delay);
 
   /** The loop's monotonic clock in nanoseconds, from an arbitrary origin. */
   long nanoTime();

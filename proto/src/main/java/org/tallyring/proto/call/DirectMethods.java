@@ -4,11 +4,15 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The unary RPCs that a server offers to its own process as method calls. Immutable. */
+/**
+ * The unary RPCs that a server offers as method calls, to its own process and to rounds of reads.
+ * Immutable.
+ */
 public final class DirectMethods {
   public static final DirectMethods NONE = new DirectMethods(Map.of());
 
@@ -23,21 +27,29 @@ public final class DirectMethods {
     CompletableFuture<R> start(Q request, Deadline deadline, BooleanSupplier cancelled);
   }
 
-  private final Map<String, Handler<?, ?>> handlers;
+  private record Method(MethodDescriptor<?, ?> descriptor, Handler<?, ?> handler) {}
 
-  private DirectMethods(Map<String, Handler<?, ?>> handlers) {
-    this.handlers = handlers;
+  private final Map<String, Method> methods;
+
+  private DirectMethods(Map<String, Method> methods) {
+    this.methods = methods;
   }
 
   public <Q, R> DirectMethods with(MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
-    Map<String, Handler<?, ?>> more = new HashMap<>(handlers);
-    more.put(method.getFullMethodName(), handler);
+    Map<String, Method> more = new HashMap<>(methods);
+    more.put(method.getFullMethodName(), new Method(method, handler));
     return new DirectMethods(more);
   }
 
   /** Returns null if the method is served only over gRPC. */
   @SuppressWarnings("unchecked") // with() pairs a method with a handler of its types.
   public <Q, R> @Nullable Handler<Q, R> find(MethodDescriptor<Q, R> method) {
-    return (Handler<Q, R>) handlers.get(method.getFullMethodName());
+    Method found = methods.get(method.getFullMethodName());
+    return found == null ? null : (Handler<Q, R>) found.handler();
+  }
+
+  /** Finds a method by its full name. */
+  public Optional<MethodDescriptor<?, ?>> named(String name) {
+    return Optional.ofNullable(methods.get(name)).map(Method::descriptor);
   }
 }

@@ -170,7 +170,7 @@ public final class QueryValidator {
   }
 
   private void group() {
-    boolean byKey = request.getRankKeys() || !request.getRankOf().isEmpty();
+    boolean byKey = request.getRankKeys() || RequestChecks.hasRanks(request);
     for (String by : request.getByList()) {
       Optional<Cycle> named =
           Arrays.stream(Cycle.values()).filter(each -> each.text().equals(by)).findFirst();
@@ -412,7 +412,7 @@ public final class QueryValidator {
     }
     boolean ranks = scan.getRankKeys() || !scan.getBy().isEmpty();
     noteIgnored(
-        request.hasK() && !request.hasAnomalies() && (!ranks || !request.getRankOf().isEmpty()),
+        request.hasK() && !request.hasAnomalies() && (!ranks || RequestChecks.hasRanks(request)),
         "k",
         "a list of top keys or label values");
     noteIgnored(request.getAscending() && !ranks, "order", "a ranking");

@@ -114,6 +114,8 @@ public final class RequestChecks {
   private static void checkKeys(QueryRequest request) {
     checkSize("key", request.getKeysCount(), MAX_KEYS);
     request.getKeysList().forEach(key -> checkKey("key", key));
+    checkSize("key", request.getRanksOfCount(), Limits.RANKED_KEYS);
+    request.getRanksOfList().forEach(key -> checkKey("key", key));
     Map.of(
             "key",
             request.getRankOf(),
@@ -176,7 +178,7 @@ public final class RequestChecks {
     given.put("score", request.getScoreCount() > 0 || request.hasRatio());
     given.put("keys", request.getCountKeys());
     given.put("compare", isCompared(request));
-    given.put("rank_of", !request.getRankOf().isEmpty());
+    given.put("rank_of", hasRanks(request));
     given.put("page_size", isPaged(request));
     given.put("trending", request.hasTrend());
     given.put("cohorts", request.getCohorts());
@@ -218,6 +220,9 @@ public final class RequestChecks {
         "page_size",
         "trending",
         "cohorts");
+    if (request.getRanksOfCount() > 0 && (!request.getRankOf().isEmpty() || !isFlat(request))) {
+      throw QueryErrors.conflict("ranks of several keys", "rank_of, neighbors, by or step");
+    }
     if (request.getAscending() && request.getDescending()) {
       throw QueryErrors.conflict("ascending", "descending");
     }
@@ -249,6 +254,23 @@ public final class RequestChecks {
         throw QueryErrors.conflict(name, other);
       }
     }
+  }
+
+  /** Whether a query returns the ranks of named keys. */
+  public static boolean hasRanks(QueryRequestOrBuilder request) {
+    return !request.getRankOf().isEmpty() || request.getRanksOfCount() > 0;
+  }
+
+  /** The keys whose ranks a query returns, in its order. */
+  public static List<ByteString> rankedKeys(QueryRequestOrBuilder request) {
+    return request.getRankOf().isEmpty() ? request.getRanksOfList() : List.of(request.getRankOf());
+  }
+
+  /** Whether a query of ranks returns just one row for each key. */
+  public static boolean isFlat(QueryRequestOrBuilder request) {
+    return request.getNeighbors() == 0
+        && request.getByCount() == 0
+        && request.getStep() == Window.WINDOW_UNSPECIFIED;
   }
 
   /** Whether a query returns a page of a ranking. */

@@ -43,7 +43,7 @@ final class StrategyChecks {
     if (scan.getAscending()
         || scan.getCountKeys()
         || scan.getZeros()
-        || !request.getRankOf().isEmpty()
+        || RequestChecks.hasRanks(request)
         || RequestChecks.isPaged(request)
         || (!ofNamedKeys && scan.getColumnsCount() > 1)) {
       deciding.add(0);

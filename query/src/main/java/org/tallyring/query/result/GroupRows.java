@@ -115,7 +115,7 @@ final class GroupRows {
             && id.hasValue() == !plan.scan().getBy().isEmpty()
             && id.hasSlice() == (period.time().scan().getSlicesCount() > 0);
     if (request.getCountKeys()
-        || (ranksKeys && (!request.getRankOf().isEmpty() || RequestChecks.isPaged(request)))) {
+        || (ranksKeys && (RequestChecks.hasRanks(request) || RequestChecks.isPaged(request)))) {
       // A key that was just counted for the first time is not in the rankings that located it.
       row.setKeys(
           keys(id).stream().mapToLong(QueryRow::getRank).reduce(group(id).getKeys(), Math::max));

@@ -152,16 +152,19 @@ public final class KeyRows {
     }
   }
 
-  /** Adds the looked-up key with rank 0 to the groups in which it has counts but is not ranked. */
-  public static void addUnranked(
-      QueryPlan plan, ByteString key, ScanResponse lookup, Map<GroupId, List<QueryRow>> rows) {
-    for (ScanGroup group : lookup.getGroupsList()) {
-      rows.computeIfAbsent(
-          group.getId(),
-          id ->
-              List.of(
-                  measures(plan, counts(plan, group.getSumsList(), () -> 0)).setKey(key).build()));
-    }
+  /** The one key of a lookup, with rank 0, in each group in which it is not ranked. */
+  public static Map<GroupId, List<QueryRow>> unranked(
+      QueryPlan plan, ByteString key, ScanResponse lookup) {
+    return lookup.getGroupsList().stream()
+        .filter(group -> group.getRowsCount() == 0)
+        .collect(
+            Collectors.toMap(
+                ScanGroup::getId,
+                group ->
+                    List.of(
+                        measures(plan, counts(plan, group.getSumsList(), () -> 0))
+                            .setKey(key)
+                            .build())));
   }
 
   private static QueryRow row(QueryPlan plan, KeyRow row, long rank) {

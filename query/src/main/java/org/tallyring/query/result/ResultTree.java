@@ -1,5 +1,6 @@
 package org.tallyring.query.result;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import java.util.Comparator;
@@ -138,6 +139,7 @@ public final class ResultTree {
         .addAllDimensions(plan.dimensions())
         .setZeros(plan.request().getZeros())
         .setAnyOrder(plan.request().getAnyOrder())
+        .setRanksOf(plan.request().getRanksOfCount() > 0)
         .setOffset(plan.request().getOffset())
         .addAllNotes(plan.notes())
         .addAllUnfilteredMetrics(plan.unfiltered());
@@ -228,10 +230,11 @@ public final class ResultTree {
       ranked = present.group(id).getRowsList();
       rankedTotal = present.group(id).getKeys();
     }
-    for (QueryRow row :
-        present.keys(id).isEmpty() && !subject.isEmpty()
-            ? List.of(present.key(id, subject))
-            : present.keys(id)) {
+    List<QueryRow> rows =
+        present.keys(id).isEmpty() || plan.request().getRanksOfCount() > 0
+            ? Lists.transform(RequestChecks.rankedKeys(plan.request()), key -> present.key(id, key))
+            : present.keys(id);
+    for (QueryRow row : rows) {
       boolean compared =
           earlier != null
               && earlier.covers(id)

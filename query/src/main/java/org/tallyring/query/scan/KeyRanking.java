@@ -2,6 +2,7 @@ package org.tallyring.query.scan;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntToLongFunction;
@@ -21,6 +22,9 @@ import org.tallyring.proto.internal.v1.ScanPlan;
  * so successive rankings share their base, and a reader of pages keeps its moment.
  */
 final class KeyRanking {
+
+  /** The present row of a probed key, and its older row here, if it has one. */
+  private record Replacement(KeyRow present, RankedRows old) {}
 
   private final RankedRows base;
 
@@ -134,25 +138,31 @@ final class KeyRanking {
               selection.getK()));
     }
     boolean equalTies = selection.getEqualTies();
-    KeyRow current = null;
+    int keys = size();
+    List<Replacement> replacements = new ArrayList<>();
     for (KeyRow probe : probes) {
-      current = probe.getCurrent() && inRange.test(probe.getKey()) ? probe : current;
+      boolean current = probe.getCurrent() || selection.getAllCurrent();
+      RankedRows old = current && inRange.test(probe.getKey()) ? differingRow(probe) : null;
+      if (old != null) {
+        replacements.add(new Replacement(probe, old));
+        keys += 1 - old.size();
+        group.setKeys(keys);
+      }
     }
-    RankedRows replaced = current == null ? null : differingRow(current);
-    if (replaced != null) {
-      group.setKeys(size() + 1L - replaced.size());
-    }
+    Comparator<KeyRow> order =
+        equalTies
+            ? (row, other) ->
+                RowOrder.compare(plan().getAscending(), row.getValue(), other.getValue())
+            : RowOrder.of(plan().getAscending());
     for (KeyRow probe : probes) {
-      RankedRows own =
-          !probe.getCurrent() && inRange.test(probe.getKey()) ? differingRow(probe) : null;
+      boolean current = probe.getCurrent() || selection.getAllCurrent();
+      RankedRows own = !current && inRange.test(probe.getKey()) ? differingRow(probe) : null;
       int before =
           countBefore(probe, equalTies) - (own == null ? 0 : own.countBefore(probe, equalTies));
-      if (current != null && replaced != null) {
-        int order =
-            equalTies
-                ? RowOrder.compare(plan().getAscending(), current.getValue(), probe.getValue())
-                : RowOrder.of(plan().getAscending()).compare(current, probe);
-        before += (order < 0 ? 1 : 0) - replaced.countBefore(probe, equalTies);
+      for (Replacement each : replacements) {
+        before +=
+            (order.compare(each.present(), probe) < 0 ? 1 : 0)
+                - each.old().countBefore(probe, equalTies);
       }
       ProbePosition.Builder position = ProbePosition.newBuilder().setBefore(before);
       neighbors(probe, -1, selection.getNeighbors()).forEach(position::addAbove);
@@ -181,7 +191,12 @@ final class KeyRanking {
       }
       slot = keys.slotOf(probe.getKey());
     }
-    return rowsOf(slot);
+    RankedRows own = rowsOf(slot);
+    boolean equal =
+        own.size() == 1
+            && own.values[0] == probe.getValue()
+            && own.tieMillis(0) == probe.getTimeMillis();
+    return equal ? null : own;
   }
 
   /** As {@link #countBefore}, including an equal row. */

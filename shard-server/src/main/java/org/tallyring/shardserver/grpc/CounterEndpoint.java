@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
+import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceImplBase;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
@@ -83,7 +84,14 @@ final class CounterEndpoint extends CounterServiceImplBase {
 
   @Override
   public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> call) {
-    Calls.respond(call, counts.counts(request));
+    Calls.respond(call, counts(request));
+  }
+
+  /** Reads a few keys on this thread, unless their range is busy. */
+  CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
+    return SmallReads.isSmall(request)
+        ? Loop.inlineIfIdle(() -> counts.counts(request))
+        : CompletableFuture.completedFuture(request).thenComposeAsync(counts::counts, executor);
   }
 
   @Override

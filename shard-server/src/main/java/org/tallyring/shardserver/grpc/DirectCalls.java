@@ -30,9 +30,6 @@ import org.tallyring.shardserver.peer.ErrorInterceptor;
 final class DirectCalls {
   private static final int MAX_BURST = 256;
 
-  /** A larger lookup has too many keys to check and group on the caller's event loop. */
-  private static final int MAX_INLINE_BYTES = 1024;
-
   private record Write(int bytes, Runnable start) {}
 
   private final InFlightCalls calls;
@@ -63,11 +60,7 @@ final class DirectCalls {
   }
 
   <Q extends MessageLite, R> Handler<Q, R> lookup(Function<Q, CompletableFuture<R>> reader) {
-    return limited(
-        (request, deadline, cancelled) ->
-            request.getSerializedSize() <= MAX_INLINE_BYTES
-                ? reader.apply(request)
-                : CompletableFuture.completedFuture(request).thenComposeAsync(reader, executor));
+    return limited((request, deadline, cancelled) -> reader.apply(request));
   }
 
   private <Q extends MessageLite, R> Handler<Q, R> limited(Handler<Q, R> handler) {

@@ -13,12 +13,15 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.AuditInterceptor;
 import org.tallyring.access.AuthInterceptor;
+import org.tallyring.access.AuthorizationContext;
 import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.round.ReadRoundService;
+import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -156,11 +159,19 @@ public final class ShardServices implements AutoCloseable {
     RowRecorder rows =
         new RowRecorder(
             clusterId, table, router, counts::counts, namespaces, clock, routing.scheduler);
+    var counter =
+        new CounterEndpoint(
+            rows,
+            router,
+            counts,
+            series,
+            new SourcePositionsReader(routing.fanOut, namespaces),
+            executor);
     var direct = new DirectCalls(calls, executor);
     directMethods =
         DirectMethods.NONE
             .with(CounterServiceGrpc.getRecordMethod(), direct.write(rows::record))
-            .with(CounterServiceGrpc.getGetCountsMethod(), direct.lookup(counts::counts))
+            .with(CounterServiceGrpc.getGetCountsMethod(), direct.lookup(counter::counts))
             .with(CounterServiceGrpc.getGetSeriesMethod(), direct.lookup(series::series))
             .with(
                 RangeServiceGrpc.getCollectTopKMethod(),
@@ -170,16 +181,12 @@ public final class ShardServices implements AutoCloseable {
                 ScanServiceGrpc.getScanMethod(),
                 DirectCalls.internal(
                     (request, deadline, cancelled) -> scanEndpoint.run(request, cancelled)));
+    Scheduler roundWriter = CallThreads.direct(routing.scheduler);
     services =
         List.of(
-            new CounterBinding(
-                new CounterEndpoint(
-                    rows,
-                    router,
-                    counts,
-                    series,
-                    new SourcePositionsReader(routing.fanOut, namespaces),
-                    executor)),
+            new CounterBinding(counter),
+            new ReadRoundService(
+                directMethods, AuthorizationContext::requireCarried, () -> roundWriter),
             rangeEndpoint,
             scanEndpoint,
             admin,

@@ -1,11 +1,13 @@
 package org.tallyring.shardserver.loop;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +75,13 @@ public final class Loop extends ThreadPoolExecutor {
     } finally {
       turn.end();
     }
+  }
+
+  /** Starts a few short reads as a {@linkplain #together(int, Runnable) small burst}. */
+  public static <T> T inlineIfIdle(Supplier<T> reads) {
+    List<T> started = new ArrayList<>(1);
+    together(0, () -> started.add(reads.get()));
+    return started.get(0);
   }
 
   /** Runs a task at the end of the current turn, or immediately if this thread is not in a turn. */

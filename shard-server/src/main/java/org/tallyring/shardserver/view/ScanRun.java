@@ -3,13 +3,14 @@ package org.tallyring.shardserver.view;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,6 +20,7 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +73,9 @@ final class ScanRun {
   /** Selecting this many rows of a range costs less than passing the work to the pool. */
   private static final int MAX_INLINE_ROWS = 16;
 
+  /** A probe without neighbors is only a binary search. This is a full round of ranks. */
+  private static final int MAX_INLINE_PROBES = 128;
+
   private final RangeScans shard;
   private final NamespaceDefinition namespace;
   private final long uid;
@@ -78,6 +83,7 @@ final class ScanRun {
   private final BooleanSupplier cancelled;
   private final Scan scan;
   private final KeyHash hash;
+  private final Map<ByteString, Integer> rangesOfKeys = new ConcurrentHashMap<>();
   private final ScanMerge merge;
   private final long startNanos = System.nanoTime();
   private final AtomicLong workNanos = new AtomicLong();
@@ -108,6 +114,8 @@ final class ScanRun {
       shard.views.pinned(uid, request.getPinId(), now).stream()
           .filter(moment -> isWanted.test(moment.range().getRangeId()))
           .forEach(this::plan);
+    } else if (request.getRowOnly()) {
+      planLookups(isWanted);
     } else {
       Views.View view = view(now);
       for (RangeHandle range : shard.ranges.all()) {
@@ -168,11 +176,7 @@ final class ScanRun {
     } else if (view != null) {
       pending.add(() -> refresh(range, view, part));
     } else {
-      pending.add(
-          () ->
-              request.getRowOnly() && scan.plan().getKeysCount() == 1
-                  ? lookUp(range)
-                  : evaluate(range, null, 1));
+      pending.add(() -> evaluate(range, null, 1));
     }
   }
 
@@ -180,8 +184,8 @@ final class ScanRun {
     RowSelection rows = request.getRows();
     if (moment.ranking().isIndexed()
         && rows.getSkip() == 0
-        && rows.getK() + rows.getProbesCount() * (1 + 2L * rows.getNeighbors())
-            <= MAX_INLINE_ROWS) {
+        && rows.getProbesCount() <= MAX_INLINE_PROBES
+        && rows.getK() + rows.getProbesCount() * 2L * rows.getNeighbors() <= MAX_INLINE_ROWS) {
       select(moment);
     } else {
       pending.add(() -> selectOnPool(moment));
@@ -243,38 +247,38 @@ final class ScanRun {
         this::onPool);
   }
 
-  /** Reads a key's present row from a view and its changes, without freezing any bucket. */
-  private CompletableFuture<?> lookUp(RangeHandle range) {
+  private void planLookups(IntPredicate isWanted) {
     Views.View view = shard.views.find(namespace, scan.plan().toBuilder().clearKeys().build());
-    if (view == null) {
-      return evaluate(range, null, 1);
+    Map<Integer, List<ByteString>> keys =
+        scan.plan().getKeysList().stream().collect(Collectors.groupingBy(this::rangeOf));
+    for (RangeHandle range : shard.ranges.all()) {
+      if (isWanted.test(range.rangeId())) {
+        List<ByteString> own = keys.getOrDefault(range.rangeId(), List.of());
+        pending.add(() -> view == null ? evaluate(range, null, 1) : lookUp(range, view, own));
+      }
     }
+  }
+
+  /** Reads the present rows of keys from a view and its changes, without freezing any bucket. */
+  private CompletableFuture<?> lookUp(RangeHandle range, Views.View view, List<ByteString> keys) {
     Function<RangeEngine, Optional<ScanResponse>> read =
         engine -> {
-          RangeVersion owner = version(range);
           Views.Part part = reusable(range, view);
           ScanReads reads = engine.reads().scans();
-          Supplier<Optional<KeyRow>> row =
+          List<KeyRow> rows =
               part == null || reads.lacking(uid, scan).isPresent()
                   ? null
-                  : reads
-                      .view(uid, part.view().scan(), this::checkpoint)
-                      .row(part.view(), scan.plan().getKeys(0));
-          return Optional.ofNullable(row)
+                  : reads.view(uid, part.view().scan(), this::checkpoint).rows(part.view(), keys);
+          return Optional.ofNullable(rows)
               .map(
                   found ->
                       ScanResponse.newBuilder()
-                          .addRanges(owner)
+                          .addRanges(version(range))
                           .setAsOfMillis(shard.clock.millis())
-                          .addGroups(
-                              ScanGroup.newBuilder().addAllRows(found.get().stream().toList()))
+                          .addGroups(ScanGroup.newBuilder().addAllRows(found))
                           .build());
         };
-    // If the range's loop is idle, this thread reads the row, which is cheaper than waking it.
-    List<CompletableFuture<@Nullable Optional<ScanResponse>>> started = new ArrayList<>();
-    Loop.together(0, () -> started.add(range.read(read)));
-    return started
-        .get(0)
+    return Loop.inlineIfIdle(() -> range.read(read))
         .thenCompose(
             found -> {
               if (found != null && found.isEmpty()) {
@@ -402,7 +406,16 @@ final class ScanRun {
   }
 
   private Predicate<ByteString> inRange(int rangeId) {
-    return key -> shard.table.rangeOf(hash.hash(key.toByteArray())) == rangeId;
+    return key -> rangeOf(key) == rangeId;
+  }
+
+  /** Every range asks about every probe, so each key is hashed only once. */
+  private int rangeOf(ByteString key) {
+    Integer known = rangesOfKeys.get(key);
+    return known != null
+        ? known
+        : rangesOfKeys.computeIfAbsent(
+            key, absent -> shard.table.rangeOf(hash.hash(key.toByteArray())));
   }
 
   private void onPool(Runnable task) {

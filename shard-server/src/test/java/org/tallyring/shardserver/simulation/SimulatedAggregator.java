@@ -29,7 +29,7 @@ final class SimulatedAggregator implements Cluster, EventLoop {
   final OpenRankings rankings;
   private final SimulatedCluster cluster;
   private final SimulatedThread thread;
-  private final ShardCalls calls = new ShardCalls(this);
+  private final ShardCalls calls = new ShardCalls(this, this);
   private final List<Consumer<TopologySnapshot>> listeners = new ArrayList<>();
   private Consumer<CollectTopKResponse> inspector = response -> {};
   private TopologySnapshot topology = TopologySnapshot.UNKNOWN;

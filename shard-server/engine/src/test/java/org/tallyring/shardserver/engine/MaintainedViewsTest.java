@@ -178,9 +178,9 @@ class MaintainedViewsTest {
                   () -> {});
       view = reads.refresh(view).get();
       RowSelection.Builder rows = RowSelection.newBuilder().setK(10).setNeighbors(1);
-      Objects.requireNonNull(reads.row(view, ByteString.copyFromUtf8(key(random.nextInt(keys)))))
-          .get()
-          .ifPresent(row -> rows.addProbesBuilder().setRow(row));
+      Objects.requireNonNull(
+              reads.rows(view, List.of(ByteString.copyFromUtf8(key(random.nextInt(keys))))))
+          .forEach(row -> rows.addProbesBuilder().setRow(row));
       assertThat(view.ranking().select(rows.build(), any -> true).getGroups(0).getRowsCount())
           .isEqualTo(10);
       assertThat(step < 0 || view.ranking().isIndexed()).isTrue();

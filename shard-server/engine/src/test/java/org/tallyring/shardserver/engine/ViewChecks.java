@@ -8,10 +8,8 @@ import com.google.common.collect.Multiset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Probe;
@@ -129,8 +127,8 @@ final class ViewChecks {
       assertThat(previous.ranking().select(ALL_ROWS, any -> true))
           .as("an earlier moment")
           .isEqualTo(pinned);
-      Supplier<Optional<KeyRow>> lookup = reads.apply(owner.engine).row(previous, row.getKey());
-      KeyRow probe = lookup == null ? row : lookup.get().orElseThrow();
+      List<KeyRow> lookup = reads.apply(owner.engine).rows(previous, List.of(row.getKey()));
+      KeyRow probe = lookup == null ? row : lookup.get(0);
       assertThat(probe.toBuilder().clearSlot().build()).isEqualTo(row);
       checkProbe(previous.ranking(), pinned.getGroups(0).getRowsList(), probe, plan.getAscending());
     }

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.query;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
@@ -105,15 +106,20 @@ public final class ViewReads {
     return () -> new RangeView(scan, scanned.get(), RangeView.Refresh.SCAN, mark, version);
   }
 
-  /** The present row of a key, which is empty if it is not ranked. Null if that needs a scan. */
-  public @Nullable Supplier<Optional<KeyRow>> row(RangeView view, ByteString key) {
+  /** The present rows of those keys that are ranked. Null if that needs a scan. */
+  public @Nullable List<KeyRow> rows(RangeView view, List<ByteString> keys) {
     ChangeLog.Changes changes = metric != null && hasSameTime(view) ? changes(view, metric) : null;
     if (changes == null) {
       return null;
     }
-    int slot = Objects.requireNonNull(namespace).keys().slotOf(key.toByteArray());
-    Supplier<ViewUpdate> update = replay(view, changes, slot);
-    return () -> slot == KeyTable.NO_SLOT ? Optional.empty() : update.get().row(slot);
+    List<KeyRow> rows = new ArrayList<>();
+    for (ByteString key : keys) {
+      int slot = Objects.requireNonNull(namespace).keys().slotOf(key.toByteArray());
+      if (slot != KeyTable.NO_SLOT) {
+        replay(view, changes, slot).get().row(slot).ifPresent(rows::add);
+      }
+    }
+    return rows;
   }
 
   private boolean hasSameTime(RangeView view) {

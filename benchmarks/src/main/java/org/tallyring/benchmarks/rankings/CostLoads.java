@@ -1,0 +1,221 @@
+package org.tallyring.benchmarks.rankings;
+
+import static org.tallyring.benchmarks.rankings.Events.CLICKS;
+
+import com.google.common.util.concurrent.AsyncCallable;
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.rankings.Callers.Caller;
+import org.tallyring.client.Query;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+
+/** Loads the history into running servers, and measures the rows there. Not thread-safe. */
+final class CostLoads implements AutoCloseable {
+  private static final String SHOP = "shop";
+  private static final int STUB_CALLERS = 20;
+  private static final Duration IDLE_DELAY = Duration.ofSeconds(12);
+
+  /** Servers whose JIT compilers use less are warm. */
+  private static final double WARM_JIT_CORES = 0.05;
+
+  private final Collection<Long> pids;
+  private final Events events;
+  private final Duration length;
+  private final Duration warmUp;
+  private final TallyringClient client;
+  private final NetworkLoop loop = NetworkLoop.start("stubs");
+  private final List<ManagedChannel> channels;
+
+  /**
+   * @param cluster supplies the credentials, which are empty if it was not started
+   */
+  CostLoads(
+      String address,
+      GeneratedCluster cluster,
+      Collection<Long> pids,
+      Events events,
+      Duration length,
+      Duration warmUp) {
+    this.pids = pids;
+    this.events = events;
+    this.length = length;
+    this.warmUp = warmUp;
+    TallyringClient.Builder builder = TallyringClient.builder().servers(address).namespace(SHOP);
+    client =
+        cluster
+            .security()
+            .map(
+                files ->
+                    builder.tls(files.resolve("ca.pem")).tokenFile(files.resolve("admin.token")))
+            .orElse(builder)
+            .build();
+    channels =
+        Stream.generate(
+                () -> NettyChannelBuilder.forTarget(address, cluster.credentials().forChannel()))
+            .map(channel -> loop.connect(channel).directExecutor().build())
+            .limit(STUB_CALLERS)
+            .toList();
+    client.namespaces().create(SHOP, List.of(CLICKS));
+    client.namespaces().addLabel(SHOP, CLICKS, Events.COUNTRY);
+    events.load(client, CLICKS);
+  }
+
+  /** Returns the figure of a row, in the unit of its title, or in calls per second. */
+  double measure(CostRow row) {
+    return switch (row) {
+      case CLIENT_COUNT -> ofClient(row, () -> client.count(CLICKS, events.anyKey()));
+      case CLIENT_RANK -> ofClient(row, () -> rank(Query.of(CLICKS)));
+      case CLIENT_BOARDS ->
+          ofClient(row, () -> rank(Query.of(CLICKS).whereIn(Events.COUNTRY, anyCountry())));
+      case COUNT -> ofStubs(row, CounterServiceGrpc.getGetCountsMethod(), this::countRequest);
+      case RANK -> ofStubs(row, QueryServiceGrpc.getQueryMethod(), this::rankRequest);
+      case RECORD -> ofStubs(row, CounterServiceGrpc.getRecordMethod(), this::recordRequest);
+      case WRITES -> whileWriting(() -> whenWarm(row, this::pause).cores());
+      case IDLE -> {
+        Uninterruptibles.sleepUninterruptibly(IDLE_DELAY);
+        yield sample(row, this::pause).cores();
+      }
+    };
+  }
+
+  private Object rank(Query ranking) {
+    return client.query(ranking.rankOf(events.anyKey(), 0));
+  }
+
+  private static String anyCountry() {
+    return Events.COUNTRIES.get(ThreadLocalRandom.current().nextInt(Events.COUNTRIES.size()));
+  }
+
+  private ByteString anyKey() {
+    return ByteString.copyFromUtf8(events.anyKey());
+  }
+
+  private GetCountsRequest countRequest() {
+    return GetCountsRequest.newBuilder()
+        .setNamespace(SHOP)
+        .setMetric(CLICKS)
+        .addKeys(anyKey())
+        .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
+        .build();
+  }
+
+  private QueryRequest rankRequest() {
+    return QueryRequest.newBuilder()
+        .setNamespace(SHOP)
+        .setRankOf(anyKey())
+        .setRequireComplete(true)
+        .build();
+  }
+
+  private RecordRequest recordRequest() {
+    RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(SHOP);
+    request.addIncrementsBuilder().setMetric(CLICKS).setKey(anyKey()).setDelta(1);
+    return request.build();
+  }
+
+  private double ofClient(CostRow row, Callable<?> call) {
+    List<Callable<?>> calls = Collections.nCopies(WaitingThreads.COUNT, call);
+    return whileWriting(() -> whenWarm(row, () -> WaitingThreads.rate(calls, length)).rate());
+  }
+
+  private <Q> double ofStubs(CostRow row, MethodDescriptor<Q, ?> method, Supplier<Q> requests) {
+    List<Caller> callers =
+        channels.stream()
+            .map(channel -> new Caller(loop, calling(channel, method, requests)))
+            .toList();
+    Sample warm =
+        whenWarm(
+            row,
+            () -> {
+              Callers run = new Callers(callers, Duration.ZERO, length, 1).await();
+              if (!run.errors().isEmpty()) {
+                throw new IllegalStateException("calls failed: " + run.errors());
+              }
+              return run.perSecond();
+            });
+    return warm.cores() * 1e6 / warm.rate();
+  }
+
+  private static <Q, R> AsyncCallable<R> calling(
+      ManagedChannel channel, MethodDescriptor<Q, R> method, Supplier<Q> requests) {
+    return () ->
+        ClientCalls.futureUnaryCall(
+            channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS)),
+            requests.get());
+  }
+
+  private double pause() {
+    Uninterruptibles.sleepUninterruptibly(length);
+    return 0;
+  }
+
+  private double whileWriting(DoubleSupplier measurement) {
+    double[] figure = new double[1];
+    SteadyWrites.during(
+        count -> events.send(client, CLICKS, count), () -> figure[0] = measurement.getAsDouble());
+    client.flush();
+    if (client.totals().failed() + client.totals().inDoubt() > 0) {
+      throw new IllegalStateException("writes failed: " + client.totals());
+    }
+    return figure[0];
+  }
+
+  private record Sample(double rate, double cores, double jitCores) {}
+
+  /** Repeats a load until the servers are warm or the warm-up is over, and then once more. */
+  private Sample whenWarm(CostRow row, DoubleSupplier load) {
+    long warmAt = System.nanoTime() + warmUp.toNanos();
+    boolean warm = false;
+    while (!warm && System.nanoTime() - warmAt < 0) {
+      warm = sample(row, load).jitCores() < WARM_JIT_CORES;
+    }
+    return sample(row, load);
+  }
+
+  private Sample sample(CostRow row, DoubleSupplier load) {
+    ServerCpu start = ServerCpu.of(pids);
+    double rate = load.getAsDouble();
+    ServerCpu end = ServerCpu.of(pids);
+    Sample sample = new Sample(rate, end.coresSince(start), end.jitCoresSince(start));
+    System.err.printf(
+        Locale.ROOT,
+        "%s: %,.0f calls/s, %.3f cores, and %.2f for JIT%n",
+        row,
+        rate,
+        sample.cores(),
+        sample.jitCores());
+    return sample;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    channels.forEach(ManagedChannel::shutdownNow);
+    loop.close();
+  }
+}

@@ -1,0 +1,178 @@
+package org.tallyring.benchmarks.rankings;
+
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.benchmarks.redis.RedisServer;
+import org.tallyring.load.process.FreePorts;
+import org.tallyring.load.process.ServerProcess;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Compares what calls cost on three nodes with a standalone, and reads with Redis. */
+@Command(
+    name = "benchmarks/run costs",
+    showDefaultValues = true,
+    description = {
+      "Prints the server CPU per call, and the read throughput of one Java client beside Redis.",
+      "Exits with 1 if a call failed."
+    })
+public final class CostsRun implements Callable<Integer> {
+  private static final int LAST_PORT_OFFSET = 30;
+  private static final int KEYS = 20_000;
+
+  /** The servers of a column. */
+  private enum Servers {
+    STANDALONE("Standalone"),
+    NODES("Three nodes"),
+    SECURED("With TLS and tokens");
+
+    final String title;
+
+    Servers(String title) {
+      this.title = title;
+    }
+  }
+
+  @Option(names = "--servers", split = ",", description = "The columns.")
+  private List<Servers> columns = new ArrayList<>(List.of(Servers.values()));
+
+  @Option(names = "--rows", split = ",", description = "The rows, in order.")
+  private List<CostRow> rows = new ArrayList<>(List.of(CostRow.values()));
+
+  @Option(names = "--seconds", description = "Measure each row this long.")
+  private int seconds = 5;
+
+  @Option(names = "--warm-up", description = "The longest warm-up of a row, in seconds.")
+  private int warmUp = 60;
+
+  @Option(names = "--redis-server", description = "The Redis program.")
+  private String redisServer = "redis-server";
+
+  @Option(names = "--data", description = "Where to create the servers' temporary directories.")
+  private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Option(names = "--tally", hidden = true)
+  private Path tally = Path.of("deploy/bin/tally");
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Shows this help.")
+  @SuppressWarnings("UnusedVariable") // Read by picocli.
+  private boolean help;
+
+  private final Events events = new Events(KEYS);
+  private final Table<CostRow, Servers, Double> figures = HashBasedTable.create();
+
+  /** Redis runs right after each row, because the speed of a shared machine drifts. */
+  private final Table<CostRow, Servers, Double> redisRates = HashBasedTable.create();
+
+  private CostsRun() {}
+
+  /** Runs the benchmark. */
+  public static void main(String[] args) {
+    System.exit(
+        new CommandLine(new CostsRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (seconds < 1 || warmUp < 0) {
+      System.err.println("--seconds must be at least 1, and --warm-up at least 0");
+      return 2;
+    }
+    if (rows.stream().anyMatch(row -> row.redisCommand != null)) {
+      // Fails before the first measurement if Redis is missing.
+      System.err.print(ServerProcesses.run(List.of(redisServer, "--version")));
+    }
+    for (Servers servers : columns) {
+      System.err.println(servers.title);
+      measure(servers);
+    }
+    print("Server CPU (times the first column)", false, this::cpuCell);
+    print("One Java client (Redis; ratio)", true, this::rateCell);
+    return 0;
+  }
+
+  private void measure(Servers servers) throws IOException, InterruptedException {
+    Path directory = ServerProcess.directory(data.toAbsolutePath());
+    int port = FreePorts.find(LAST_PORT_OFFSET);
+    Duration length = Duration.ofSeconds(seconds);
+    try (ServerProcesses single = new ServerProcesses(tally, directory);
+        GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port)) {
+      Runtime.getRuntime().addShutdownHook(new Thread(single::close));
+      Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
+      Collection<Long> pids = cluster.pids().values();
+      if (servers == Servers.STANDALONE) {
+        List<String> options = List.of("--port=" + port, "--data=" + directory.resolve("data"));
+        pids = List.of(single.start("standalone", options).pid());
+      } else {
+        cluster.start(servers == Servers.SECURED ? new String[] {"--secure"} : new String[0]);
+        cluster.awaitBalanced();
+      }
+      try (CostLoads loads =
+          new CostLoads(
+              "127.0.0.1:" + port, cluster, pids, events, length, Duration.ofSeconds(warmUp))) {
+        for (CostRow row : rows) {
+          figures.put(row, servers, loads.measure(row));
+          if (row.redisCommand != null) {
+            try (RedisServer redis =
+                RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, 0, 0, directory)) {
+              redisRates.put(
+                  row, servers, RedisRows.waitingRate(row.redisCommand, redis, events, length));
+            }
+          }
+        }
+      }
+    }
+    // After a failure, the logs stay.
+    MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+  }
+
+  private void print(String title, boolean ofClient, BiFunction<CostRow, Servers, String> cells) {
+    System.out.printf(
+        "%n| %s | %s |%n|---|%s%n",
+        title,
+        columns.stream().map(servers -> servers.title).collect(Collectors.joining(" | ")),
+        "--:|".repeat(columns.size()));
+    for (CostRow row : rows) {
+      if ((row.redisCommand != null) == ofClient) {
+        System.out.printf(
+            "| %s | %s |%n",
+            row.title,
+            columns.stream()
+                .map(servers -> cells.apply(row, servers))
+                .collect(Collectors.joining(" | ")));
+      }
+    }
+  }
+
+  private String cpuCell(CostRow row, Servers servers) {
+    double figure = Objects.requireNonNull(figures.get(row, servers));
+    double first = Objects.requireNonNull(figures.get(row, columns.get(0)));
+    return String.format(
+        Locale.ROOT, figure < 10 ? "%.3f (%.1f)" : "%,.0f (%.1f)", figure, figure / first);
+  }
+
+  private String rateCell(CostRow row, Servers servers) {
+    double rate = Objects.requireNonNull(figures.get(row, servers));
+    double redis = Objects.requireNonNull(redisRates.get(row, servers));
+    return String.format(Locale.ROOT, "%,.0f/s (%,.0f/s; %.2f)", rate, redis, rate / redis);
+  }
+}

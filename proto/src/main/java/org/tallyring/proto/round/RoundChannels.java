@@ -1,0 +1,148 @@
+package org.tallyring.proto.round;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.tallyring.proto.v1.ReadOutcome;
+import org.tallyring.proto.v1.ReadRoundRequest;
+import org.tallyring.proto.v1.ReadRoundResponse;
+import org.tallyring.proto.v1.ReadRoundServiceGrpc;
+
+/**
+ * Sends concurrent {@linkplain SmallReads small reads} of one method to a server in one call. To
+ * its caller, each read remains a call with its own deadline, response and error. A lone read is an
+ * ordinary call. Thread-safe.
+ */
+public final class RoundChannels {
+  private static final Set<String> METHODS = Set.of("GetCounts", "GetRank", "Query", "Scan");
+
+  /** How long reads go alone after a server or a proxy has rejected a round. */
+  static final Duration SUSPENSION = Duration.ofSeconds(10);
+
+  /** Reads that were started together expire together, and so need no timers of their own. */
+  private static final Duration DEADLINE_TOLERANCE = Duration.ofMillis(20);
+
+  /** A round that ends with one of these has failed as the call of each read would have. */
+  private static final Set<Status.Code> SHARED_FAILURES =
+      Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.CANCELLED);
+
+  private record Route(String address, String method) {}
+
+  private final Scheduler scheduler;
+  private final Rounds<Route, RoundMember<?, ?>> rounds;
+  private final Set<Route> suspended = ConcurrentHashMap.newKeySet();
+
+  /** See {@link Rounds#Rounds}. */
+  public RoundChannels(Scheduler scheduler) {
+    this.scheduler = scheduler;
+    rounds = new Rounds<>(scheduler, this::start);
+  }
+
+  /** Wraps the channel to an address. Only reads with a deadline are combined. */
+  public Channel combining(String address, Channel channel) {
+    return new Channel() {
+      @Override
+      public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+        Route route = new Route(address, method.getFullMethodName());
+        return options.getDeadline() != null
+                && METHODS.contains(String.valueOf(method.getBareMethodName()))
+                && (suspended.isEmpty() || !suspended.contains(route))
+            ? new RoundMember<>(channel, method, options, read -> rounds.add(route, read))
+            : channel.newCall(method, options);
+      }
+
+      @Override
+      public String authority() {
+        return channel.authority();
+      }
+    };
+  }
+
+  private CompletableFuture<?> start(Route route, List<RoundMember<?, ?>> reads) {
+    return reads.size() == 1 ? reads.get(0).goAlone() : new Round(route, reads).start();
+  }
+
+  /** The call that carries several reads. */
+  private final class Round extends ClientCall.Listener<ReadRoundResponse> {
+    private final Route route;
+    private final List<RoundMember<?, ?>> reads;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    Round(Route route, List<RoundMember<?, ?>> reads) {
+      this.route = route;
+      this.reads = reads;
+    }
+
+    CompletableFuture<?> start() {
+      Deadline latest =
+          reads.stream().map(RoundMember::deadline).max(Deadline::compareTo).orElseThrow();
+      Deadline early = latest.offset(-DEADLINE_TOLERANCE.toNanos(), TimeUnit.NANOSECONDS);
+      RoundMember<?, ?> newest = reads.get(reads.size() - 1);
+      CallOptions options = newest.options.withDeadline(latest);
+      ReadRoundRequest.Builder request = ReadRoundRequest.newBuilder().setMethod(route.method());
+      for (RoundMember<?, ?> read : reads) {
+        request.addRequests(read.encodedRequest());
+        if (read != newest) {
+          for (ClientStreamTracer.Factory tracer : read.options.getStreamTracerFactories()) {
+            options = options.withStreamTracerFactory(tracer);
+          }
+        }
+        if (read.deadline().isBefore(early)) {
+          scheduler.schedule(
+              read::expire, Duration.ofNanos(read.deadline().timeRemaining(TimeUnit.NANOSECONDS)));
+        }
+      }
+      ClientCall<ReadRoundRequest, ReadRoundResponse> call =
+          RoundMember.call(
+              newest.channel,
+              ReadRoundServiceGrpc.getReadRoundMethod(),
+              options,
+              request.build(),
+              this);
+      AtomicInteger wanted = new AtomicInteger(reads.size());
+      Runnable leave =
+          () -> {
+            if (wanted.decrementAndGet() == 0) {
+              call.cancel("every caller has left", null);
+            }
+          };
+      reads.forEach(read -> read.onCancel(leave));
+      return ended;
+    }
+
+    @Override
+    public void onMessage(ReadRoundResponse response) {
+      for (ReadOutcome outcome : response.getOutcomesList()) {
+        reads.get(outcome.getIndex()).end(outcome);
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      boolean shared = SHARED_FAILURES.contains(status.getCode());
+      if (!status.isOk() && !shared && suspended.add(route)) {
+        scheduler.schedule(() -> suspended.remove(route), SUSPENSION);
+      }
+      ended.complete(null);
+      for (RoundMember<?, ?> read : reads) {
+        if (shared) {
+          read.fail(status, trailers);
+        } else {
+          var unused = read.goAlone();
+        }
+      }
+    }
+  }
+}
