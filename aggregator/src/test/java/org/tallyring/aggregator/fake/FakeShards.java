@@ -15,9 +15,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -29,6 +31,7 @@ import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
+import org.tallyring.proto.round.ReadRoundService;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -348,10 +351,17 @@ public final class FakeShards {
 
   /** The services of one shard. */
   public List<BindableService> services(String shardId) {
+    Counters counters = new Counters(shardId);
+    DirectMethods reads =
+        DirectMethods.NONE.with(
+            CounterServiceGrpc.getGetCountsMethod(),
+            (request, deadline, cancelled) ->
+                CompletableFuture.completedFuture(counters.counts(request)));
     return List.of(
         new Ranges(shardId),
         new Scans(shardId),
-        new Counters(shardId),
+        counters,
+        new ReadRoundService(reads, (method, request) -> {}, ManualEventLoop::new),
         new Admin(),
         new TopologyWatches());
   }
@@ -512,6 +522,11 @@ public final class FakeShards {
 
     @Override
     public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> call) {
+      call.onNext(counts(request));
+      call.onCompleted();
+    }
+
+    GetCountsResponse counts(GetCountsRequest request) {
       GetCountsResponse.Builder response =
           GetCountsResponse.newBuilder()
               .setLabel(
@@ -535,8 +550,7 @@ public final class FakeShards {
                           .get(window(WindowLevel.ALL, 0), key)));
         }
       }
-      call.onNext(response.build());
-      call.onCompleted();
+      return response.build();
     }
 
     @Override

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multiset;
+import com.google.protobuf.ByteString;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.ProbePosition;
@@ -131,6 +133,32 @@ final class ViewChecks {
       KeyRow probe = lookup == null ? row : lookup.get(0);
       assertThat(probe.toBuilder().clearSlot().build()).isEqualTo(row);
       checkProbe(previous.ranking(), pinned.getGroups(0).getRowsList(), probe, plan.getAscending());
+      checkCurrentProbes(
+          previous.ranking(), pinned.getGroups(0).getRowsList(), rows, plan.getAscending());
+    }
+  }
+
+  /** Several present rows replace their older ones in an earlier ranking, for each other too. */
+  private void checkCurrentProbes(
+      RankedView earlier, List<KeyRow> earlierRows, List<KeyRow> present, boolean ascending) {
+    boolean equalTies = random.nextBoolean();
+    List<KeyRow> probes = present.stream().filter(row -> random.nextBoolean()).toList();
+    Map<ByteString, KeyRow> rows = new HashMap<>();
+    Stream.concat(earlierRows.stream(), probes.stream())
+        .forEach(row -> rows.put(row.getKey(), row));
+    RowSelection.Builder selection =
+        RowSelection.newBuilder().setAllCurrent(true).setEqualTies(equalTies);
+    probes.forEach(probe -> selection.addProbesBuilder().setRow(probe));
+    var found = earlier.select(selection.build(), any -> true).getGroups(0);
+    assertThat(found.getKeys()).isEqualTo(rows.size());
+    for (int i = 0; i < probes.size(); i++) {
+      KeyRow probe = probes.get(i);
+      assertThat(found.getPositions(i).getBefore())
+          .isEqualTo(
+              rows.values().stream()
+                  .filter(row -> RowOrder.of(ascending).compare(row, probe) < 0)
+                  .filter(row -> !equalTies || row.getValue() != probe.getValue())
+                  .count());
     }
   }
 
