@@ -143,8 +143,7 @@ public final class Queries {
                 lookUp(plan)
                     .orElseGet(
                         () ->
-                            collector
-                                .catchUp()
+                            freshRankings(plan)
                                 .thenCompose(fresh -> scan(plan, sample, abandoned, MAX_ROUNDS)))
                     .thenApply(response -> ResultScales.add(plan, response)))
         .thenApply(
@@ -155,6 +154,13 @@ public final class Queries {
               }
               return response;
             });
+  }
+
+  /** Ranks use nothing that is collected, so they do not keep the shards publishing. */
+  private CompletableFuture<?> freshRankings(QueryPlan plan) {
+    return RequestChecks.hasRanks(plan.request())
+        ? CompletableFuture.completedFuture(null)
+        : collector.catchUp();
   }
 
   private CompletableFuture<QueryPlan> plan(QueryRequest request) {

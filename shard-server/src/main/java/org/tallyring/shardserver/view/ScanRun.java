@@ -82,7 +82,6 @@ final class ScanRun {
   private final ScanRequest request;
   private final BooleanSupplier cancelled;
   private final Scan scan;
-  private final KeyHash hash;
   private final Map<ByteString, Integer> rangesOfKeys = new ConcurrentHashMap<>();
   private final ScanMerge merge;
   private final long startNanos = System.nanoTime();
@@ -102,7 +101,6 @@ final class ScanRun {
     this.cancelled = cancelled;
     uid = namespace.getUid();
     scan = new Scan(request.getPlan(), Namespaces.calendar(namespace));
-    hash = new KeyHash(namespace.getName());
     merge = new ScanMerge(request);
   }
 
@@ -412,10 +410,12 @@ final class ScanRun {
   /** Every range asks about every probe, so each key is hashed only once. */
   private int rangeOf(ByteString key) {
     Integer known = rangesOfKeys.get(key);
-    return known != null
-        ? known
-        : rangesOfKeys.computeIfAbsent(
-            key, absent -> shard.table.rangeOf(hash.hash(key.toByteArray())));
+    return known != null ? known : rangesOfKeys.computeIfAbsent(key, this::hashToRange);
+  }
+
+  /** Ranges are read concurrently, so they cannot share a hasher. */
+  private int hashToRange(ByteString key) {
+    return shard.table.rangeOf(new KeyHash(namespace.getName()).hash(key.toByteArray()));
   }
 
   private void onPool(Runnable task) {
