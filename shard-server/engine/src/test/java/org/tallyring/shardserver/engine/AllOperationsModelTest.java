@@ -44,6 +44,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.ModelCounts.Hit;
 import org.tallyring.shardserver.engine.apply.HistoryDiscards;
 import org.tallyring.shardserver.engine.apply.StoredPart;
+import org.tallyring.shardserver.engine.bucket.BucketWalk;
 import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
@@ -181,6 +182,8 @@ class AllOperationsModelTest {
         pick(operations).run();
         views.check(cluster, definition, now);
         cluster.owner(random.nextInt(cluster.ranges())).step();
+        IntStream.range(0, cluster.ranges())
+            .forEach(id -> BucketWalk.check(cluster.owner(id).engine));
         check(key());
       }
       IntStream.range(0, KEYS).forEach(i -> check("k" + i));

@@ -34,6 +34,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.engine.bucket.BucketWalk;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -113,6 +114,8 @@ class AmountsModelTest {
         pick(operations).run();
         views.check(cluster, definition, now);
         cluster.owner(random.nextInt(cluster.ranges())).step();
+        IntStream.range(0, cluster.ranges())
+            .forEach(id -> BucketWalk.check(cluster.owner(id).engine));
         check(pick(METRICS.subList(0, 3)), key());
       }
       cluster.assertOwnersEqualReplicas();

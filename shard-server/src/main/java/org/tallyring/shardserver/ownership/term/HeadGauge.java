@@ -8,7 +8,8 @@ import org.tallyring.topology.window.Elapsed;
  * Tracks the size of a range's head, which a flush moves to history files, against its limit.
  * Belongs to the range's loop.
  *
- * <p>Measuring visits every bucket, so it is repeated only after enough journal bytes or time.
+ * <p>Measuring visits the pages of the open buckets, so it is repeated only after enough journal
+ * bytes or time.
  */
 final class HeadGauge {
 

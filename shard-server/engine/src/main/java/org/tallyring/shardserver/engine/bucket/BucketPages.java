@@ -118,6 +118,9 @@ public final class BucketPages {
         codec.write(bucket, contents);
         builder.add(bucket.startMillis(), bucket.size(), contents);
         closed.remove();
+        if (buckets.running != null) {
+          buckets.running.remove(bucket);
+        }
         // Lets the compression queue drop it.
         bucket.release();
       }
@@ -316,9 +319,10 @@ public final class BucketPages {
   public long archivedUntilMillis() {
     long until = Long.MIN_VALUE;
     for (WindowLevel level : LEVELS) {
-      for (BucketPage page : of(level).values()) {
+      for (BucketPage page : of(level).descendingMap().values()) {
         if (page.inline == null) {
           until = Math.max(until, buckets.width().end(level, page.last));
+          break;
         }
       }
     }

@@ -15,6 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.bucket.RunningTotals.Scope;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
@@ -34,6 +35,9 @@ public final class MetricBuckets {
   /** Work on many buckets pages them after this many, while they are still cheap to collect. */
   public static final int BUCKETS_PER_PAGING = 256;
 
+  /** Up to this many buckets, a walk is cheap and running totals are not worth their heap. */
+  private static final int MAX_WALKED = 32;
+
   private final RetentionCutoffs retention;
   private BucketWidth width;
 
@@ -44,6 +48,9 @@ public final class MetricBuckets {
   final List<NavigableMap<Long, BucketCounts>> byLevel = new ArrayList<>();
   private BucketPages.@Nullable Owner owner;
   @Nullable BucketPages pages;
+
+  /** Null until a measurement needs them. A change to all buckets drops them. */
+  @Nullable RunningTotals running;
 
   /**
    * The cutoffs and the compression queue are shared by the namespace.
@@ -95,7 +102,12 @@ public final class MetricBuckets {
   /** A bucket, or null if it has expired or was never written. */
   public @Nullable BucketCounts find(WindowLevel level, long startMillis) {
     pageIn(level, startMillis, startMillis + 1);
-    return of(level).get(startMillis);
+    BucketCounts bucket = of(level).get(startMillis);
+    if (bucket != null) {
+      // The caller may change it.
+      bucket.beforeChange();
+    }
+    return bucket;
   }
 
   /** As {@link #find}, but returns a temporary copy of a bucket that is in a page. */
@@ -116,7 +128,9 @@ public final class MetricBuckets {
     }
     BucketCounts bucket = find(level, startMillis);
     if (bucket == null) {
-      bucket = create(level, startMillis);
+      bucket =
+          new BucketCounts(new Interval(level, width, startMillis, width.end(level, startMillis)));
+      put(bucket);
       uncompressed.addNew(bucket);
     } else if (bucket.isCompressed()) {
       uncompressed.requeue(bucket);
@@ -124,16 +138,16 @@ public final class MetricBuckets {
     return bucket;
   }
 
-  private BucketCounts create(WindowLevel level, long startMillis) {
-    BucketCounts bucket =
-        new BucketCounts(new Interval(level, width, startMillis, width.end(level, startMillis)));
-    of(level).put(startMillis, bucket);
-    return bucket;
+  private void put(BucketCounts bucket) {
+    of(bucket.level()).put(bucket.startMillis(), bucket);
+    if (running != null) {
+      running.add(bucket);
+    }
   }
 
   /** Adds a bucket that has left its page. */
   void putBack(BucketCounts bucket) {
-    of(bucket.level()).put(bucket.startMillis(), bucket);
+    put(bucket);
     uncompressed.requeue(bucket);
   }
 
@@ -215,6 +229,9 @@ public final class MetricBuckets {
   }
 
   private void dropBefore(WindowLevel level, long startMillis) {
+    if (running != null) {
+      of(level).headMap(startMillis).values().forEach(running::remove);
+    }
     of(level).headMap(startMillis).clear();
     if (pages != null) {
       pages.dropBefore(level, startMillis);
@@ -327,6 +344,7 @@ public final class MetricBuckets {
    */
   public void clear(BucketWidth newWidth) {
     pages = null;
+    running = null;
     byLevel.forEach(NavigableMap::clear);
     width = newWidth.in(width.calendar());
     finestFromMillis = RetentionCutoffs.NONE;
@@ -364,17 +382,47 @@ public final class MetricBuckets {
 
   /** The approximate heap size of all buckets, and of the newest bucket of each level. */
   public StateSize size() {
-    long bytes = pages == null ? 0 : pages.heapBytes();
     long newest = 0;
-    for (WindowLevel level : WindowLevel.values()) {
-      long last = 0;
-      for (BucketCounts bucket : of(level).values()) {
-        last = bucket.bytes();
-        bytes += last;
-      }
-      newest += level == WindowLevel.ALL ? 0 : last;
+    for (WindowLevel level : EnumSet.range(WindowLevel.MINUTE, WindowLevel.MONTH)) {
+      newest += of(level).isEmpty() ? 0 : of(level).lastEntry().getValue().bytes();
     }
-    return new StateSize(bytes, newest);
+    return new StateSize(totals().heapBytes() + (pages == null ? 0 : pages.heapBytes()), newest);
+  }
+
+  /** The sizes of all buckets outside pages. */
+  public BucketTotals totals() {
+    return totals(Scope.ALL, level -> Long.MAX_VALUE);
+  }
+
+  BucketTotals totals(Scope scope, ToLongFunction<WindowLevel> cutoffs) {
+    History history = Objects.requireNonNull(owner).history();
+    if (running == null && byLevel.stream().mapToInt(NavigableMap::size).sum() <= MAX_WALKED) {
+      BucketTotals totals = BucketTotals.NONE;
+      for (BucketCounts bucket : endingBy(cutoffs)) {
+        totals = totals.plus(bucket, 1, history);
+      }
+      return totals;
+    }
+    if (running == null || running.format != history.format()) {
+      running = new RunningTotals(this, history);
+    }
+    return running.upTo(scope, cutoffs);
+  }
+
+  /** The buckets outside pages that end by the cutoff of their level. */
+  List<BucketCounts> endingBy(ToLongFunction<WindowLevel> cutoffs) {
+    List<BucketCounts> found = new ArrayList<>();
+    for (WindowLevel level : WindowLevel.values()) {
+      found.addAll(of(level).headMap(boundOf(level, cutoffs.applyAsLong(level))).values());
+    }
+    return found;
+  }
+
+  /** The time before which exactly those buckets start that end by a cutoff. */
+  long boundOf(WindowLevel level, long cutoff) {
+    return cutoff == Long.MIN_VALUE || cutoff == Long.MAX_VALUE
+        ? cutoff
+        : width.start(level, cutoff);
   }
 
   /**
@@ -402,6 +450,7 @@ public final class MetricBuckets {
 
   private void update(
       Consumer<BucketCounts> onHeap, PageCodec codec, Consumer<BucketCounts> paged) {
+    running = null;
     fetched()
         .forEach(
             bucket -> {
@@ -439,15 +488,14 @@ public final class MetricBuckets {
   /** Drops all buckets, and removes them from the compression queue. */
   public void discard() {
     pages = null;
+    running = null;
     uncompressed.remove(Set.copyOf(unpaged()));
     byLevel.forEach(NavigableMap::clear);
   }
 
   /** The buckets outside pages, by level and start. */
   public List<BucketCounts> unpaged() {
-    List<BucketCounts> all = new ArrayList<>();
-    byLevel.forEach(ofLevel -> all.addAll(ofLevel.values()));
-    return all;
+    return endingBy(level -> Long.MAX_VALUE);
   }
 
   /** The interval from the first to the last bucket of each non-empty level, except all-time. */

@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ public final class BucketCounts {
   private CountQuality inherited = CountQuality.EXACT;
   private long revision;
   private long lastBatch;
+  private @Nullable Consumer<BucketCounts> listener;
 
   public BucketCounts(Interval interval) {
     this(interval, new ExactStore());
@@ -57,6 +59,21 @@ public final class BucketCounts {
   private BucketCounts(Interval interval, ExactStore exact) {
     this.interval = interval;
     this.exact = exact;
+  }
+
+  /** Sets the listener that the next {@link #beforeChange} calls, once. */
+  public void onNextChange(Consumer<BucketCounts> next) {
+    listener = next;
+  }
+
+  /**
+   * Must precede a change of size, unless it follows {@link #touch} or {@code MetricBuckets.find}.
+   */
+  public void beforeChange() {
+    if (listener != null) {
+      listener.accept(this);
+      listener = null;
+    }
   }
 
   public WindowLevel level() {
@@ -101,6 +118,7 @@ public final class BucketCounts {
    *     the window was final when the batch was accepted
    */
   public boolean touch(long batch, long acceptedAtMillis, long latenessMillis) {
+    beforeChange();
     if (lastBatch == batch) {
       return false;
     }
@@ -124,6 +142,7 @@ public final class BucketCounts {
 
   /** Replaces all counts with a summary, and returns it. */
   public <S extends Summary> S replaceWith(S replacement) {
+    beforeChange();
     exact.clear();
     summary = replacement;
     return replacement;

@@ -315,6 +315,11 @@ public final class ExactStore {
     layers = Stream.concat(layers.stream(), Stream.of(layer)).toList();
   }
 
+  /** Whether a write to another bucket can resize the head, through an {@link OpenPage}. */
+  public boolean mayResizeSilently() {
+    return head instanceof PagedCounts;
+  }
+
   boolean isCompressed() {
     return head instanceof CompressedCounts;
   }

@@ -76,6 +76,7 @@ public final class UncompressedBuckets {
         first = buckets.peek();
         continue;
       }
+      first.bucket.beforeChange();
       left -= first.bucket.exact().compress(left);
       if (first.bucket.exact().isCompressing()) {
         partlyCompressed = first.bucket;

@@ -15,6 +15,7 @@ public final class DailyLabelLimits {
   private static final int[] NONE = {};
 
   private int labels;
+  private long valueCount;
 
   /** The sorted value numbers, by day start and label. The sorted arrays are copy-on-write. */
   private final NavigableMap<Long, int[][]> days = new TreeMap<>();
@@ -62,17 +63,21 @@ public final class DailyLabelLimits {
     return day[label].length + 1 < LabelValues.MAX_VALUES;
   }
 
-  static void add(int[][] day, int label, int value) {
+  void add(int[][] day, int label, int value) {
     if (!has(day, label, value)) {
       int[] values = Arrays.copyOf(day[label], day[label].length + 1);
       values[values.length - 1] = value;
       Arrays.sort(values);
       day[label] = values;
+      valueCount++;
     }
   }
 
   /** Drops the days that start before a time. */
   public void retire(long startMillis) {
+    for (int[][] day : days.headMap(startMillis).values()) {
+      valueCount -= Arrays.stream(day).mapToInt(values -> values.length).sum();
+    }
     days.headMap(startMillis).clear();
   }
 
@@ -98,11 +103,10 @@ public final class DailyLabelLimits {
     int[][] day = day(dayStartMillis);
     day[label] = Ints.concat(day[label], Ints.toArray(values));
     Arrays.sort(day[label]);
+    valueCount += values.size();
   }
 
   public long bytes() {
-    long[] bytes = {64L * days.size()};
-    forEach((start, label, values) -> bytes[0] += (long) Integer.BYTES * values.length);
-    return bytes[0];
+    return 64L * days.size() + Integer.BYTES * valueCount;
   }
 }

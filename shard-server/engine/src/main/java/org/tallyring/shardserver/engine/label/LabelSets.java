@@ -217,7 +217,7 @@ public final class LabelSets {
    * Counts values against a day's limits, and returns their combination, or NO_SLOT if over a
    * limit.
    */
-  public int admit(int[][] day, byte[] values) {
+  public int admit(DailyLabelLimits limits, int[][] day, byte[] values) {
     String[] decoded = decode(values);
     for (int label = 0; label < decoded.length; label++) {
       Integer number = labels.get(label).numberOf(decoded[label]);
@@ -228,7 +228,7 @@ public final class LabelSets {
     }
     int combination = restoreCombination(values);
     for (int label = 0; label < decoded.length; label++) {
-      DailyLabelLimits.add(day, label, labels.get(label).of(combination));
+      limits.add(day, label, labels.get(label).of(combination));
     }
     return combination;
   }

@@ -48,7 +48,7 @@ public final class Head {
     this.state = state;
   }
 
-  /** The approximate heap size of the head. Visits the buckets of changed namespaces. */
+  /** The approximate heap size of the head. Measures the changed namespaces. */
   public long bytes() {
     if (!state.history.isEnabled()) {
       return 0;
@@ -140,11 +140,8 @@ public final class Head {
         (ids == null ? 0 : ids.bytes())
             + freezableCountBytes(namespace, LongUnaryOperator.identity())
             + pageableBytes(namespace);
-    for (MetricCounts metric : namespace.metrics()) {
-      LabelledCounts labelled = namespace.labelled(metric.name());
-      bytes +=
-          metric.buckets().flushing().frozenBytes()
-              + (labelled == null ? 0 : labelled.counts().buckets().flushing().frozenBytes());
+    for (MetricBuckets buckets : namespace.buckets()) {
+      bytes += buckets.totals().frozenBytes();
     }
     return bytes;
   }

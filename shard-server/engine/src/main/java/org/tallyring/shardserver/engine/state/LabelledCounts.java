@@ -317,7 +317,7 @@ public final class LabelledCounts {
       int[][] day, BatchColumns columns, int keySlot, int number, int guess) {
     int combination = combination(columns, number);
     if (combination == KeyTable.NO_SLOT || !sets.isAdmitted(day, combination)) {
-      combination = sets.admit(day, values(columns, number));
+      combination = sets.admit(limits, day, values(columns, number));
     }
     if (combination == KeyTable.NO_SLOT) {
       return KeyTable.NO_SLOT;

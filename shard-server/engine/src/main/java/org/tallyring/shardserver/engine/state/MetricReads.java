@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.ValueChoice;
@@ -232,8 +231,7 @@ public final class MetricReads {
   /** The size of its layers and archived pages in history files. */
   public long diskBytes() {
     BucketPages pages = buckets.pages();
-    return buckets.flushing().storedLayers().mapToLong(LayerReference::getLength).sum()
-        + (pages == null ? 0 : pages.diskBytes());
+    return buckets.totals().diskBytes() + (pages == null ? 0 : pages.diskBytes());
   }
 
   public MetricStats stats() {
@@ -242,17 +240,14 @@ public final class MetricReads {
     long bytes = hitLog == null ? 0 : hitLog.bytes();
     BucketPages pages = buckets.pages();
     entries += pages == null ? 0 : pages.entries();
-    for (BucketCounts bucket : buckets.unpaged()) {
-      entries += bucket.size();
-      bytes += bucket.bytes();
-    }
+    entries += buckets.unpaged().stream().mapToLong(BucketCounts::size).sum();
     BucketCounts total = buckets.find(WindowLevel.ALL, 0);
     return new MetricStats(
         metric.writer().hits(),
         total == null ? 0 : total.size(),
         entries,
         metric.writer().prunedEver(),
-        bytes,
+        bytes + buckets.totals().heapBytes(),
         diskBytes());
   }
 }

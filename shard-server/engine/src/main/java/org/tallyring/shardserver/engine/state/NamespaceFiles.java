@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.bucket.BucketPages;
+import org.tallyring.shardserver.engine.bucket.BucketTotals;
 import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Layer;
-import org.tallyring.shardserver.engine.layer.StoredLayer;
 import org.tallyring.shardserver.history.Blob;
 
 /**
@@ -110,16 +111,14 @@ public final class NamespaceFiles {
   /** Whether there are no layers, runs or hidden keys, which a checkpoint could change. */
   public boolean isEmpty() {
     EventIds ids = namespace.eventIds();
-    return layers().isEmpty() && (ids == null || !ids.hasRuns()) && !hidesNames();
+    return count(BucketTotals::layers) == 0 && (ids == null || !ids.hasRuns()) && !hidesNames();
   }
 
   /** Whether neither a flush nor an erasure has work left, so that both can skip the namespace. */
   public boolean isSettled() {
     EventIds ids = namespace.eventIds();
-    List<Layer> layers = layers();
-    return (layers.isEmpty()
-            || (purgedDeletions == namespace.deletedKeys().count()
-                && layers.stream().allMatch(StoredLayer.class::isInstance)))
+    boolean purged = purgedDeletions == namespace.deletedKeys().count();
+    return count(purged ? BucketTotals::unsettledLayers : BucketTotals::layers) == 0
         && (ids == null || !ids.hasFrozenRun())
         && !hidesNames();
   }
@@ -131,6 +130,10 @@ public final class NamespaceFiles {
         && !isSettled()
         && namespace.size().bytes() - pages().stream().mapToLong(BucketPages::heapBytes).sum()
             <= EvictionCost.MAX_BYTES;
+  }
+
+  private int count(ToIntFunction<BucketTotals> layers) {
+    return namespace.buckets().stream().map(MetricBuckets::totals).mapToInt(layers).sum();
   }
 
   private boolean hidesNames() {
