@@ -1,17 +1,16 @@
 package org.tallyring.shardserver.admin;
 
-import java.util.ArrayList;
+import com.google.common.collect.Iterables;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeStatus;
@@ -51,23 +50,20 @@ public final class RangeListing implements LoadSource {
 
   /** Lists the ranges of this shard, or of all owners that respond, sorted by id. */
   public CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
-    List<CompletableFuture<List<RangeStatus>>> parts = new ArrayList<>();
-    parts.add(local());
-    if (!localOnly) {
-      watch.view().members().values().stream()
-          .filter(member -> !member.getId().equals(shardId))
-          .forEach(member -> parts.add(remote(member)));
-    }
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(
-            all -> {
+    List<Member> others =
+        watch.view().members().values().stream()
+            .filter(member -> !localOnly && !member.getId().equals(shardId))
+            .toList();
+    return Calls.<RangeHandle, RangeStatus>toEach(ranges.all(), RangeHandle::status)
+        .thenCombine(
+            Calls.<Member, List<RangeStatus>>toEach(others, this::remote),
+            (own, ofPeers) -> {
               // Two shards may report a range while it moves; the higher epoch wins.
               Map<Integer, RangeStatus> byId = new TreeMap<>();
-              for (CompletableFuture<List<RangeStatus>> part : parts) {
-                for (RangeStatus status : part.join()) {
-                  byId.merge(
-                      status.getRangeId(), status, (a, b) -> a.getEpoch() >= b.getEpoch() ? a : b);
-                }
+              for (RangeStatus status :
+                  Iterables.concat(own.values(), Iterables.concat(ofPeers.values()))) {
+                byId.merge(
+                    status.getRangeId(), status, (a, b) -> a.getEpoch() >= b.getEpoch() ? a : b);
               }
               return List.copyOf(byId.values());
             });
@@ -91,32 +87,11 @@ public final class RangeListing implements LoadSource {
             byId.stream().mapToLong(RangeStatus::getBytes).toArray()));
   }
 
-  private CompletableFuture<List<RangeStatus>> local() {
-    List<CompletableFuture<@Nullable RangeStatus>> pending = new ArrayList<>();
-    for (RangeHandle range : ranges.all()) {
-      pending.add(range.status());
-    }
-    return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
-        .thenApply(
-            all -> {
-              List<RangeStatus> statuses = new ArrayList<>();
-              for (CompletableFuture<@Nullable RangeStatus> future : pending) {
-                RangeStatus status = future.join();
-                if (status != null) {
-                  statuses.add(status);
-                }
-              }
-              return statuses;
-            });
-  }
-
   /** Requests the status of the ranges that a peer serves. */
   public static CompletableFuture<List<RangeStatus>> request(PeerChannels channels, Member peer) {
-    return Calls.toFuture(
-            channels
-                .admin(peer.getAddress())
-                .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
-                .listRanges(ListRangesRequest.newBuilder().setLocalOnly(true).build()))
+    ListRangesRequest request = ListRangesRequest.newBuilder().setLocalOnly(true).build();
+    return channels
+        .call(peer, AdminServiceGrpc.getListRangesMethod(), request, PEER_SECONDS)
         .thenApply(ListRangesResponse::getRangesList);
   }
 

@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.admin;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.RepairTimeRequest;
 import org.tallyring.proto.v1.RepairTimeResponse;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -11,7 +11,6 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 
@@ -33,11 +32,8 @@ public record TimeRepairs(
             view.members().values().stream()
                 .map(
                     shard ->
-                        Calls.toFuture(
-                            peers
-                                .admin(shard.getAddress())
-                                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                                .repairTime(local))))
+                        peers.call(
+                            shard, AdminServiceGrpc.getRepairTimeMethod(), local, TIMEOUT_SECONDS)))
         .thenApply(
             all -> {
               for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {

@@ -29,7 +29,6 @@ import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.read.ShardFanOut;
 
@@ -158,9 +157,8 @@ public final class UsageReports {
     if (shard.getId().equals(shardId)) {
       return read(request);
     }
-    var admin = AdminServiceGrpc.newFutureStub(peers.channel(shard.getAddress()));
-    return Calls.toFuture(
-            admin.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS).getUsage(request))
+    return peers
+        .call(shard, AdminServiceGrpc.getGetUsageMethod(), request, TIMEOUT_SECONDS)
         .exceptionally(failure -> GetUsageResponse.getDefaultInstance());
   }
 

@@ -1,20 +1,18 @@
 package org.tallyring.shardserver.namespace;
 
 import com.google.common.collect.HashMultiset;
-import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Sets;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
@@ -51,64 +49,39 @@ public final class NamespaceUsageReader {
 
   /** The usage of namespaces on this shard, with the key counts read from each range. */
   public static CompletableFuture<TellUseResponse> here(ShardRanges ranges, List<Long> uids) {
-    Map<Integer, CompletableFuture<long @Nullable []>> reads = new LinkedHashMap<>();
-    for (RangeHandle range : ranges.all()) {
-      reads.put(
-          range.rangeId(),
-          range.read(
-              engine -> uids.stream().mapToLong(uid -> engine.stats().keys((long) uid)).toArray()));
-    }
-    return CompletableFuture.allOf(reads.values().toArray(CompletableFuture[]::new))
+    return Calls.<RangeHandle, long[]>toEach(
+            ranges.all(),
+            range -> range.read(engine -> uids.stream().mapToLong(engine.stats()::keys).toArray()))
         .thenApply(
-            all -> {
+            keysByRange -> {
               TellUseResponse.Builder usage = TellUseResponse.newBuilder();
-              for (int i = 0; i < uids.size(); i++) {
-                long keys = 0;
-                for (CompletableFuture<long @Nullable []> read : reads.values()) {
-                  long[] keyCounts = read.join();
-                  keys += keyCounts == null ? 0 : keyCounts[i];
-                }
-                usage.addUses(ranges.quotas().of(uids.get(i)).use().setKeys(keys));
+              keysByRange.keySet().forEach(range -> usage.addRangeIds(range.rangeId()));
+              for (long uid : uids) {
+                int index = usage.getUsesCount();
+                long keys = keysByRange.values().stream().mapToLong(each -> each[index]).sum();
+                usage.addUses(ranges.quotas().of(uid).use().setKeys(keys));
               }
-              return usage
-                  .addAllRangeIds(Maps.filterValues(reads, read -> read.join() != null).keySet())
-                  .build();
+              return usage.build();
             });
   }
 
   static CompletableFuture<TellUseResponse> fromPeer(
       PeerChannels peers, Member peer, TellUseRequest request) {
-    return Calls.toFuture(
-        peers
-            .ranges(peer.getAddress())
-            .withDeadlineAfter(PEER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .tellUse(request));
+    return peers.call(peer, RangeServiceGrpc.getTellUseMethod(), request, PEER_TIMEOUT_SECONDS);
   }
 
-  /** The usage of namespaces on each other shard. Shards that do not respond are omitted. */
-  private CompletableFuture<Map<String, TellUseResponse>> fromPeers(List<Long> uids) {
-    TellUseRequest request = TellUseRequest.newBuilder().addAllNamespaceUids(uids).build();
-    Map<String, CompletableFuture<TellUseResponse>> requests = new LinkedHashMap<>();
-    for (Member member : watch.view().members().values()) {
-      if (!member.getId().equals(shardId)) {
-        requests.put(
-            member.getId(),
-            fromPeer(peers, member, request)
-                .exceptionally(failure -> TellUseResponse.getDefaultInstance()));
-      }
-    }
-    return CompletableFuture.allOf(requests.values().toArray(CompletableFuture[]::new))
-        .thenApply(
-            all -> {
-              Map<String, TellUseResponse> usage = new LinkedHashMap<>();
-              requests.forEach(
-                  (id, response) -> {
-                    if (response.join().getUsesCount() == uids.size()) {
-                      usage.put(id, response.join());
-                    }
-                  });
-              return usage;
-            });
+  /** The usage of a namespace on each shard. Peers that do not respond are omitted. */
+  private CompletableFuture<Map<String, TellUseResponse>> byShard(long uid) {
+    TellUseRequest request = TellUseRequest.newBuilder().addNamespaceUids(uid).build();
+    Map<String, Member> members = watch.view().members();
+    return Calls.toEach(
+        Sets.union(Set.of(shardId), members.keySet()),
+        id ->
+            id.equals(shardId)
+                ? here(ranges, List.of(uid))
+                : fromPeer(peers, Objects.requireNonNull(members.get(id)), request)
+                    .handle(
+                        (use, failure) -> failure == null && use.getUsesCount() == 1 ? use : null));
   }
 
   /** The cluster-wide usage of a namespace; fails if it does not exist. */
@@ -116,23 +89,16 @@ public final class NamespaceUsageReader {
     return namespaces
         .find(name, List.of())
         .thenCompose(
-            namespace -> {
-              List<Long> uid = List.of(namespace.getUid());
-              return here(ranges, uid)
-                  .thenCombine(
-                      fromPeers(uid),
-                      (own, others) -> {
-                        others.put(shardId, own);
-                        return sum(others).setMetrics(namespace.getMetricsCount()).build();
-                      });
-            });
+            namespace ->
+                byShard(namespace.getUid())
+                    .thenApply(uses -> sum(uses).setMetrics(namespace.getMetricsCount()).build()));
   }
 
   private GetNamespaceUseResponse.Builder sum(Map<String, TellUseResponse> byShard) {
-    GetNamespaceUseResponse.Builder sum = GetNamespaceUseResponse.newBuilder();
+    NamespaceUse use = NamespaceUse.getDefaultInstance();
     Multiset<Integer> read = HashMultiset.create();
     for (TellUseResponse usage : byShard.values()) {
-      add(sum, usage.getUses(0));
+      use = QuotaCoordinator.add(use, 1, usage.getUses(0));
       read.addAll(usage.getRangeIdsList());
     }
     ClusterView view = watch.view();
@@ -146,14 +112,13 @@ public final class NamespaceUsageReader {
         included.remove(range.getOwner());
       }
     }
-    return sum.setShardsTotal(shards.size()).setShardsIncluded(included.size());
-  }
-
-  private static void add(GetNamespaceUseResponse.Builder sum, NamespaceUse use) {
-    sum.setRate(sum.getRate() + use.getRate())
-        .setKeys(sum.getKeys() + use.getKeys())
-        .setWatchers(sum.getWatchers() + use.getWatchers())
-        .setBytesInFlight(sum.getBytesInFlight() + use.getBytesInFlight())
-        .setMemory(sum.getMemory() + use.getMemory());
+    return GetNamespaceUseResponse.newBuilder()
+        .setRate(use.getRate())
+        .setKeys(use.getKeys())
+        .setWatchers(use.getWatchers())
+        .setBytesInFlight(use.getBytesInFlight())
+        .setMemory(use.getMemory())
+        .setShardsTotal(shards.size())
+        .setShardsIncluded(included.size());
   }
 }

@@ -159,7 +159,7 @@ final class QuotaCoordinator {
     }
   }
 
-  private static NamespaceUse add(NamespaceUse sum, int sign, NamespaceUse use) {
+  static NamespaceUse add(NamespaceUse sum, int sign, NamespaceUse use) {
     return NamespaceUse.newBuilder()
         .setRate(sum.getRate() + sign * use.getRate())
         .setKeys(sum.getKeys() + sign * use.getKeys())

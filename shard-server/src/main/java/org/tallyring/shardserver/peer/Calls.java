@@ -8,7 +8,11 @@ import io.grpc.Status.Code;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,6 +66,25 @@ public final class Calls {
         },
         MoreExecutors.directExecutor());
     return future;
+  }
+
+  /**
+   * Calls all targets concurrently, and returns the results that are not null, in the order of the
+   * targets. Fails if a call does. A read that must follow moving ranges needs a {@code FanOut}.
+   */
+  public static <T, R> CompletableFuture<Map<T, R>> toEach(
+      Collection<T> targets, Function<T, CompletableFuture<? extends @Nullable R>> call) {
+    CompletableFuture<Map<T, R>> all = CompletableFuture.completedFuture(new LinkedHashMap<>());
+    for (T target : targets) {
+      all =
+          all.thenCombine(
+              call.apply(target),
+              (results, result) -> {
+                results.compute(target, (same, absent) -> result);
+                return results;
+              });
+    }
+    return all;
   }
 
   /** Maps a coordination failure of the future to a retryable UNAVAILABLE error. */

@@ -1,13 +1,17 @@
 package org.tallyring.shardserver.peer;
 
+import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.ClientCalls;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -85,6 +89,14 @@ public final class PeerChannels implements AutoCloseable {
   /** Starts connecting if the channel is idle. */
   void connectTo(String address) {
     channel(address).getState(true);
+  }
+
+  /** Makes a unary call with a deadline. */
+  public <Q, R> CompletableFuture<R> call(
+      Member shard, MethodDescriptor<Q, R> method, Q request, long timeoutSeconds) {
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
+    return Calls.toFuture(
+        ClientCalls.futureUnaryCall(channel(shard.getAddress()).newCall(method, options), request));
   }
 
   public RangeServiceFutureStub ranges(String address) {

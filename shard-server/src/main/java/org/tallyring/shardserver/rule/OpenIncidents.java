@@ -3,17 +3,18 @@ package org.tallyring.shardserver.rule;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.internal.v1.ListRangeIncidentsRequest;
 import org.tallyring.proto.internal.v1.ListRangeIncidentsResponse;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ListIncidentsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -43,52 +44,47 @@ public final class OpenIncidents {
   /** Those of all ranges. Fails unless every range responds, so that an empty list is reliable. */
   public static CompletableFuture<ListIncidentsResponse> ofCluster(
       NamespaceDefinition namespace, ClusterView view, PeerChannels peers) {
-    ListMultimap<String, Integer> byOwner = ArrayListMultimap.create();
+    ListMultimap<Member, Integer> byOwner = ArrayListMultimap.create();
     for (int id = 0; id < view.ranges().size() && namespace.getRulesCount() > 0; id++) {
       int rangeId = id;
       byOwner.put(
-          RangeOwners.serving(view, id)
-              .orElseThrow(() -> RangeOwners.unavailable(rangeId))
-              .getAddress(),
-          id);
+          RangeOwners.serving(view, id).orElseThrow(() -> RangeOwners.unavailable(rangeId)), id);
     }
-    return merged(
-        byOwner.keySet().stream()
-            .map(
-                address ->
-                    Calls.toFuture(
-                            peers
-                                .ranges(address)
-                                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                                .listRangeIncidents(
-                                    ListRangeIncidentsRequest.newBuilder()
-                                        .setNamespace(namespace)
-                                        .addAllRanges(byOwner.get(address))
-                                        .build()))
-                        .thenApply(ListRangeIncidentsResponse::getListed))
-            .toList());
+    var request = ListRangeIncidentsRequest.newBuilder().setNamespace(namespace);
+    return Calls.<Member, ListIncidentsResponse>toEach(
+            byOwner.keySet(),
+            owner ->
+                peers
+                    .call(
+                        owner,
+                        RangeServiceGrpc.getListRangeIncidentsMethod(),
+                        request.clearRanges().addAllRanges(byOwner.get(owner)).build(),
+                        TIMEOUT_SECONDS)
+                    .thenApply(ListRangeIncidentsResponse::getListed))
+        .thenApply(parts -> merged(parts.values()));
   }
 
   /** Those of some ranges of this shard. */
   public static CompletableFuture<ListRangeIncidentsResponse> ofRanges(
       ListRangeIncidentsRequest request, ShardRanges ranges) {
-    List<CompletableFuture<ListIncidentsResponse>> parts = new ArrayList<>();
-    for (int id : request.getRangesList()) {
-      parts.add(
-          ranges
-              .find(id)
-              .orElseThrow(() -> RangeOwners.unavailable(id))
-              .readAlerts(reads -> of(request.getNamespace(), reads.rules()))
-              .thenApply(
-                  listed -> {
-                    if (listed == null) {
-                      throw RangeOwners.unavailable(id);
-                    }
-                    return listed;
-                  }));
-    }
-    return merged(parts)
-        .thenApply(all -> ListRangeIncidentsResponse.newBuilder().setListed(all).build());
+    return Calls.<Integer, ListIncidentsResponse>toEach(
+            request.getRangesList(),
+            id ->
+                ranges
+                    .find(id)
+                    .orElseThrow(() -> RangeOwners.unavailable(id))
+                    .readAlerts(reads -> of(request.getNamespace(), reads.rules())))
+        .thenApply(
+            parts -> {
+              for (int id : request.getRangesList()) {
+                if (!parts.containsKey(id)) {
+                  throw RangeOwners.unavailable(id);
+                }
+              }
+              return ListRangeIncidentsResponse.newBuilder()
+                  .setListed(merged(parts.values()))
+                  .build();
+            });
   }
 
   static ListIncidentsResponse of(NamespaceDefinition namespace, RuleStates states) {
@@ -121,24 +117,17 @@ public final class OpenIncidents {
     return listed.build();
   }
 
-  private static CompletableFuture<ListIncidentsResponse> merged(
-      List<CompletableFuture<ListIncidentsResponse>> parts) {
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done -> {
-              List<OpenIncident> all =
-                  parts.stream()
-                      .flatMap(part -> part.join().getIncidentsList().stream())
-                      .sorted(LATEST_FIRST)
-                      .toList();
-              int listed = Math.min(MAX_LISTED, all.size());
-              return ListIncidentsResponse.newBuilder()
-                  .addAllIncidents(all.subList(0, listed))
-                  .setOmitted(
-                      all.size()
-                          - listed
-                          + parts.stream().mapToInt(part -> part.join().getOmitted()).sum())
-                  .build();
-            });
+  private static ListIncidentsResponse merged(Collection<ListIncidentsResponse> parts) {
+    List<OpenIncident> all =
+        parts.stream()
+            .flatMap(part -> part.getIncidentsList().stream())
+            .sorted(LATEST_FIRST)
+            .toList();
+    int listed = Math.min(MAX_LISTED, all.size());
+    int omitted = parts.stream().mapToInt(ListIncidentsResponse::getOmitted).sum();
+    return ListIncidentsResponse.newBuilder()
+        .addAllIncidents(all.subList(0, listed))
+        .setOmitted(omitted + all.size() - listed)
+        .build();
   }
 }

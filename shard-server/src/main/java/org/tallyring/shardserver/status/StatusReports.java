@@ -5,11 +5,13 @@ import io.grpc.Status.Code;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
@@ -61,7 +63,9 @@ public final class StatusReports {
       return CompletableFuture.completedFuture(observer.localStatus.get());
     }
     ClusterView view = coordination.watch().view();
-    CompletableFuture<Map<String, GetStatusResponse>> reports = reports(view);
+    CompletableFuture<Map<String, GetStatusResponse>> reports =
+        Calls.toEach(
+            view.members().keySet(), id -> query(Objects.requireNonNull(view.members().get(id))));
     CompletableFuture<Map<String, Boolean>> zooKeeper = coordination.probeServers();
     CompletableFuture<List<Bookie>> listed = listBookies();
     CompletableFuture<Map<String, DiskSpace>> disks = listed.thenCompose(bookies::disks);
@@ -95,36 +99,17 @@ public final class StatusReports {
         : CompletableFuture.completedFuture(List.of());
   }
 
-  private CompletableFuture<Map<String, GetStatusResponse>> reports(ClusterView view) {
-    Map<String, GetStatusResponse> reports = new ConcurrentHashMap<>();
-    return CompletableFuture.allOf(
-            view.members().values().stream()
-                .map(
-                    shard ->
-                        query(shard)
-                            .whenComplete(
-                                (report, failure) -> {
-                                  if (failure == null) {
-                                    reports.put(shard.getId(), report);
-                                  } else if (Status.fromThrowable(failure).getCode()
-                                      == Code.RESOURCE_EXHAUSTED) {
-                                    // A shard at its call limit is alive.
-                                    reports.put(
-                                        shard.getId(), GetStatusResponse.getDefaultInstance());
-                                  }
-                                }))
-                .toArray(CompletableFuture<?>[]::new))
-        .handle((done, anyFailure) -> reports);
-  }
-
-  private CompletableFuture<GetStatusResponse> query(Member shard) {
+  /** Completes with null if the shard does not respond. A shard at its call limit is alive. */
+  private CompletableFuture<@Nullable GetStatusResponse> query(Member shard) {
     GetStatusRequest request = GetStatusRequest.newBuilder().setLocalOnly(true).build();
-    return shard.getId().equals(observer.shardId)
-        ? read(request)
-        : Calls.toFuture(
-            peers
-                .admin(shard.getAddress())
-                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .getStatus(request));
+    CompletableFuture<GetStatusResponse> report =
+        shard.getId().equals(observer.shardId)
+            ? read(request)
+            : peers.call(shard, AdminServiceGrpc.getGetStatusMethod(), request, TIMEOUT_SECONDS);
+    return report.handle(
+        (status, failure) ->
+            failure != null && Status.fromThrowable(failure).getCode() == Code.RESOURCE_EXHAUSTED
+                ? GetStatusResponse.getDefaultInstance()
+                : status);
   }
 }
