@@ -1,6 +1,5 @@
 package org.tallyring.query.usual;
 
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.internal.v1.Incident;
@@ -96,12 +95,6 @@ public final class UsualRule {
     double mean = Math.max(0.5, expected / usual.unit());
     double log = events == 0 ? 0 : events * StrictMath.log(events / mean);
     return 2 * (log - events + mean) >= MIN_DEVIANCE;
-  }
-
-  /** The usual count of a window or span, if it has enough history. */
-  public OptionalLong expected(WindowCounts counts, Interval window) {
-    Estimate estimate = usualsBefore(counts, Long.MAX_VALUE).of(window);
-    return estimate == null ? OptionalLong.empty() : OptionalLong.of(estimate.usual().expected());
   }
 
   /**

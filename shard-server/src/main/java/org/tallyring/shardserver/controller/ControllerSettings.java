@@ -13,9 +13,6 @@ import java.time.Duration;
  */
 public record ControllerSettings(Duration rejoinGrace, int expectedMembers, int movesAtOnce) {
 
-  /** Longer than a shard takes to start when a whole cluster is started at once. */
-  public static final Duration DEFAULT_REJOIN_GRACE = Duration.ofSeconds(3);
-
   /** High enough to drain a shard in seconds, and low enough to barely affect the other shards. */
   public static final int DEFAULT_MOVES_AT_ONCE = 8;
 

@@ -155,7 +155,7 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
   }
 
   /** Returns whether an interval that contains this span is longer than it. */
-  boolean isExceededBy(Interval interval, BucketWidth width) {
+  private boolean isExceededBy(Interval interval, BucketWidth width) {
     long wholeBuckets = -Math.floorDiv(-lengthMillis, width.millis()) * width.millis();
     return interval.endMillis() - interval.startMillis() > wholeBuckets
         && interval.startMillis() != start(interval.level(), interval.endMillis(), width);

@@ -230,16 +230,6 @@ public final class TimeSelection {
     return interval != null && kept.keeps(interval) ? interval : null;
   }
 
-  /**
-   * Returns whether a resolved interval is longer than requested, which only {@link #around}
-   * allows.
-   *
-   * @param width the metric's base resolution
-   */
-  public boolean isExceededBy(Interval interval, BucketWidth width) {
-    return span != null && span.isExceededBy(interval, width);
-  }
-
   private Resolved window(
       long nowMillis, long latenessMillis, BucketWidth width, KeptBuckets kept) {
     long start =
