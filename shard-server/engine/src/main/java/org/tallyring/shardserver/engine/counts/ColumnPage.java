@@ -1,8 +1,5 @@
 package org.tallyring.shardserver.engine.counts;
 
-import org.tallyring.shardserver.engine.slot.CountSum;
-import org.tallyring.shardserver.engine.slot.SlotCounts;
-
 /** One bucket's column of an {@link OpenPage}. */
 final class ColumnPage implements CountPage {
 
@@ -63,34 +60,6 @@ final class ColumnPage implements CountPage {
   @Override
   public void share() {
     page.share();
-  }
-
-  @Override
-  public int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
-    int lower = 0;
-    int[] data = page.data;
-    for (int offset = 0, at = column; offset < SLOTS; offset++, at += OpenPage.COLUMNS) {
-      int count = data[at];
-      if (count == 0) {
-        continue;
-      }
-      if (count >= lowest) {
-        consumer.accept(firstSlot + offset, count);
-      } else {
-        lower++;
-      }
-    }
-    return lower;
-  }
-
-  @Override
-  public void forEachRising(int firstSlot, SlotCounts.Consumer consumer) {
-    forEach(firstSlot, Long.MIN_VALUE, consumer);
-  }
-
-  @Override
-  public void addTo(CountSum sum, int firstSlot, int sign) {
-    forEach(firstSlot, Long.MIN_VALUE, (slot, count) -> sum.add(slot, sign * count));
   }
 
   @Override

@@ -58,13 +58,34 @@ sealed interface CountPage permits SparseCounts, IntPage, LongPage, ColumnPage {
    * @param firstSlot the slot at offset 0
    * @return the number of non-zero counts below {@code lowest}
    */
-  int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer);
+  default int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
+    int lower = 0;
+    for (int offset = 0; offset < SLOTS; offset++) {
+      long count = get(offset);
+      if (count == 0) {
+        continue;
+      }
+      if (count >= lowest) {
+        consumer.accept(firstSlot + offset, count);
+      } else {
+        lower++;
+      }
+    }
+    return lower;
+  }
 
-  /** Visits every non-zero count in ascending slot order. */
-  void forEachRising(int firstSlot, SlotCounts.Consumer consumer);
+  /**
+   * Visits every non-zero count in ascending slot order. A page whose {@link #forEach} has another
+   * order must override this.
+   */
+  default void forEachRising(int firstSlot, SlotCounts.Consumer consumer) {
+    forEach(firstSlot, Long.MIN_VALUE, consumer);
+  }
 
   /** See {@link SlotCounts#addTo}. */
-  void addTo(CountSum sum, int firstSlot, int sign);
+  default void addTo(CountSum sum, int firstSlot, int sign) {
+    forEach(firstSlot, Long.MIN_VALUE, (slot, count) -> sum.add(slot, sign * count));
+  }
 
   /** The approximate heap size. */
   long bytes();

@@ -51,6 +51,7 @@ final class IntPage implements CountPage {
     shared = true;
   }
 
+  /** Repeats the default, so that its call of {@link #get} has only two targets and is inlined. */
   @Override
   public int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
     int lower = 0;
@@ -66,11 +67,6 @@ final class IntPage implements CountPage {
       }
     }
     return lower;
-  }
-
-  @Override
-  public void forEachRising(int firstSlot, SlotCounts.Consumer consumer) {
-    forEach(firstSlot, Long.MIN_VALUE, consumer);
   }
 
   @Override

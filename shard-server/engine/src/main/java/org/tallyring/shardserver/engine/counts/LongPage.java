@@ -1,8 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.slot.CountSum;
-import org.tallyring.shardserver.engine.slot.SlotCounts;
 
 /** A dense page in which some count needs more than 32 bits. */
 final class LongPage implements CountPage {
@@ -52,33 +50,6 @@ final class LongPage implements CountPage {
   @Override
   public void share() {
     shared = true;
-  }
-
-  @Override
-  public int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
-    int lower = 0;
-    for (int offset = 0; offset < SLOTS; offset++) {
-      long count = counts[offset];
-      if (count == 0) {
-        continue;
-      }
-      if (count >= lowest) {
-        consumer.accept(firstSlot + offset, count);
-      } else {
-        lower++;
-      }
-    }
-    return lower;
-  }
-
-  @Override
-  public void forEachRising(int firstSlot, SlotCounts.Consumer consumer) {
-    forEach(firstSlot, Long.MIN_VALUE, consumer);
-  }
-
-  @Override
-  public void addTo(CountSum sum, int firstSlot, int sign) {
-    forEach(firstSlot, Long.MIN_VALUE, (slot, count) -> sum.add(slot, sign * count));
   }
 
   @Override

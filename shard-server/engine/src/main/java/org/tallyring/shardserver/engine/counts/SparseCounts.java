@@ -3,7 +3,6 @@ package org.tallyring.shardserver.engine.counts;
 import com.google.common.primitives.Ints;
 import java.util.Arrays;
 import java.util.BitSet;
-import org.tallyring.shardserver.engine.slot.CountSum;
 
 /**
  * Sparse counts in a fixed-capacity, open-addressing hash table with 12 bytes per entry. It keeps
@@ -179,11 +178,6 @@ final class SparseCounts implements ExactCounts, CountPage {
     for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
       consumer.accept(firstSlot + slot, get(slot));
     }
-  }
-
-  @Override
-  public void addTo(CountSum sum, int firstSlot, int sign) {
-    forEach(firstSlot, Long.MIN_VALUE, (slot, count) -> sum.add(slot, sign * count));
   }
 
   @Override
