@@ -4,7 +4,6 @@ import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
-import java.util.List;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
@@ -80,7 +79,8 @@ public final class NamespaceMerge {
       case SOURCES -> piece.getSources().getPositionsList().forEach(namespace.sources()::restore);
       case BUCKET -> addBucket(piece.getBucket());
       case STRATEGY -> {
-        MetricCounts metric = metric(piece.getStrategy().getMetricIndex());
+        MetricCounts metric =
+            SnapshotReader.metric(namespace, piece.getStrategy().getMetricIndex());
         absoluteSum =
             AbsoluteSum.add(
                 absoluteSum, StrategyReader.merge(namespace, metric, piece.getStrategy()));
@@ -94,25 +94,14 @@ public final class NamespaceMerge {
           absoluteSum =
               AbsoluteSum.add(
                   absoluteSum, LabelPieces.readCells(namespace, piece.getLabelledCells()));
-      case HEAD,
-          SESSIONS,
-          RESULTS,
-          REJECTION,
-          EVENTS,
-          LAYERS,
-          METRIC_DELETIONS,
-          EVENT_ID_RUN,
-          LABEL_DICTIONARY,
-          BLOB,
-          DIRECTORY_ENTRY,
-          PAGES,
-          CONTENT_NOT_SET ->
+      default ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }
   }
 
-  private void addHead(SnapshotNamespace head) {
+  /** Checks that the head has a value for each metric and each level. */
+  static void checkColumns(SnapshotNamespace head) {
     int metrics = head.getMetricsCount();
     require(
         head.getLateCorrectionsCount() == metrics
@@ -120,7 +109,11 @@ public final class NamespaceMerge {
             && head.getBeyondRetentionCount() == metrics
             && head.getKeptFromMillisCount() == RetentionCutoffs.LEVELS.length,
         "the snapshot's namespace is incomplete");
-    for (int i = 0; i < metrics; i++) {
+  }
+
+  private void addHead(SnapshotNamespace head) {
+    checkColumns(head);
+    for (int i = 0; i < head.getMetricsCount(); i++) {
       MetricCounts metric = namespace.metricTable().forWriting(head.getMetrics(i));
       require(
           namespace.metrics().indexOf(metric) == i,
@@ -179,13 +172,13 @@ public final class NamespaceMerge {
   private void addBucket(SnapshotBucket piece) {
     int count = piece.getSlotsCount();
     require(piece.getCountsCount() == count, "the snapshot's counts are incomplete");
-    MetricCounts metric = metric(piece.getMetricIndex());
+    MetricCounts metric = SnapshotReader.metric(namespace, piece.getMetricIndex());
     WindowLevel level = SnapshotFormat.levelOf(piece.getWindow());
     long start = checkedStart(metric, level, piece.getStartMillis());
     int[] slots = new int[count];
     long[] counts = new long[count];
     for (int i = 0; i < count; i++) {
-      slots[i] = checkedSlot(piece.getSlots(i));
+      slots[i] = SnapshotReader.checkedSlot(namespace, piece.getSlots(i));
       counts[i] = piece.getCounts(i);
       absoluteSum =
           AbsoluteSum.add(absoluteSum, metric.keepsValues() ? 0 : AbsoluteSum.of(counts[i]));
@@ -220,17 +213,5 @@ public final class NamespaceMerge {
             && width.end(level, start) > WindowLevel.MIN_TIME_MILLIS,
         "the snapshot has counts of an unknown bucket");
     return start;
-  }
-
-  private MetricCounts metric(int index) {
-    List<MetricCounts> metrics = namespace.metrics();
-    require(index >= 0 && index < metrics.size(), "the snapshot has counts of an unknown metric");
-    return metrics.get(index);
-  }
-
-  private int checkedSlot(int slot) {
-    require(
-        slot >= 0 && slot < namespace.keys().size(), "the snapshot has counts of an unknown key");
-    return slot;
   }
 }

@@ -13,7 +13,6 @@ import org.tallyring.proto.internal.v1.SnapshotKeys;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
-import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
@@ -140,32 +139,14 @@ public final class NamespaceSplit {
       case LABELLED_CELLS ->
           labels.addCells(
               piece.getLabelledCells(), metricIndex(piece.getLabelledCells().getMetricIndex()));
-      case HEAD,
-          SESSIONS,
-          RESULTS,
-          REJECTION,
-          EVENTS,
-          LAYERS,
-          METRIC_DELETIONS,
-          EVENT_ID_RUN,
-          LABEL_DICTIONARY,
-          BLOB,
-          DIRECTORY_ENTRY,
-          PAGES,
-          CONTENT_NOT_SET ->
+      default ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }
   }
 
   private void addHead(SnapshotNamespace head) {
-    int count = head.getMetricsCount();
-    require(
-        head.getLateCorrectionsCount() == count
-            && head.getLateIncrementsCount() == count
-            && head.getBeyondRetentionCount() == count
-            && head.getKeptFromMillisCount() == RetentionCutoffs.LEVELS.length,
-        "the snapshot's namespace is incomplete");
+    NamespaceMerge.checkColumns(head);
     begun = true;
     partName = head.getName();
     metrics.addAll(head.getMetricsList());

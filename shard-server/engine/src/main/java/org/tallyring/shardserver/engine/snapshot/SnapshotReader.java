@@ -318,11 +318,8 @@ public final class SnapshotReader {
     int[] slots = new int[count];
     long[] counts = new long[count];
     for (int i = 0; i < count; i++) {
-      slots[i] = piece.getSlots(i);
+      slots[i] = checkedSlot(namespace, piece.getSlots(i));
       counts[i] = piece.getCounts(i);
-      require(
-          slots[i] >= 0 && slots[i] < namespace.keys().size(),
-          "the snapshot has counts of an unknown key");
     }
     if (!ValuePieces.add(
         metric,
@@ -369,7 +366,14 @@ public final class SnapshotReader {
         : slot >= 0 && slot < namespace.keys().size();
   }
 
-  private static MetricCounts metric(NamespaceCounts namespace, int index) {
+  /** Returns {@code slot} after checking that it belongs to a key. */
+  static int checkedSlot(NamespaceCounts namespace, int slot) {
+    require(
+        slot >= 0 && slot < namespace.keys().size(), "the snapshot has counts of an unknown key");
+    return slot;
+  }
+
+  static MetricCounts metric(NamespaceCounts namespace, int index) {
     require(
         index >= 0 && index < namespace.metrics().size(),
         "the snapshot has counts of an unknown metric");

@@ -148,9 +148,7 @@ final class StrategyReader implements Strategy.Restore {
 
   @Override
   public int checkedSlot(int slot) {
-    require(
-        slot >= 0 && slot < namespace.keys().size(), "the snapshot has counts of an unknown key");
-    return slot;
+    return SnapshotReader.checkedSlot(namespace, slot);
   }
 
   @Override
