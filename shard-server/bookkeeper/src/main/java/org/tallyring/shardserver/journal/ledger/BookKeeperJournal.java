@@ -116,7 +116,7 @@ final class BookKeeperJournal implements RangeJournal {
 
   @Override
   public int maxEntryBytes() {
-    return settings.maxEntryBytes();
+    return JournalSettings.MAX_ENTRY_BYTES;
   }
 
   @Override

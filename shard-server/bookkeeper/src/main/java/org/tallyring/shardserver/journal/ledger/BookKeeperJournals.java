@@ -96,13 +96,13 @@ public final class BookKeeperJournals implements RangeJournals {
     this.history =
         new LedgerHistory(settings, (ZonePlacement) client.placement(), disks::largestReserve);
     this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
-    this.sharedLedgerReader = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
+    this.sharedLedgerReader = new SharedLedgerReader(ledgers, JournalSettings.REPLAY_CHUNK_BYTES);
   }
 
   private BookKeeperJournals start() {
     bookies.start().join();
     disks.start();
-    long interval = settings.appendTimeout().toMillis();
+    long interval = JournalSettings.APPEND_TIMEOUT.toMillis();
     watch.scheduleWithFixedDelay(this::checkForStalls, interval, interval, TimeUnit.MILLISECONDS);
     return this;
   }
@@ -260,7 +260,7 @@ public final class BookKeeperJournals implements RangeJournals {
         owner,
         executor,
         new JournalRecovery(
-            ledgers, settings.replayChunkBytes(), rangeId, replay, executor, replays),
+            ledgers, JournalSettings.REPLAY_CHUNK_BYTES, rangeId, replay, executor, replays),
         store,
         ledgers,
         bookies,
@@ -300,7 +300,8 @@ public final class BookKeeperJournals implements RangeJournals {
         .read(rangeId)
         .thenApply(
             stored ->
-                new StoredLedgers(ledgers, settings.replayChunkBytes(), rangeId, stored.value()));
+                new StoredLedgers(
+                    ledgers, JournalSettings.REPLAY_CHUNK_BYTES, rangeId, stored.value()));
   }
 
   @Override
@@ -316,7 +317,7 @@ public final class BookKeeperJournals implements RangeJournals {
 
   /** Where named snapshots are stored, on the same bookies. */
   public SnapshotArchive archive() {
-    return new BookKeeperArchive(ledgers, bookies, disks, settings.replayChunkBytes());
+    return new BookKeeperArchive(ledgers, bookies, disks, JournalSettings.REPLAY_CHUNK_BYTES);
   }
 
   /** Registers the metrics of appends, bookies and history files. */

@@ -111,8 +111,8 @@ public final class BookKeeperClient {
     configuration.setZkTimeout((int) settings.zooKeeperSessionTimeout().toMillis());
     // The default limits each ledger to 5,000 operations/s and blocks the caller.
     configuration.setThrottleValue(0);
-    configuration.setAddEntryTimeout((int) settings.appendTimeout().toSeconds());
-    configuration.setReadEntryTimeout((int) settings.appendTimeout().toSeconds());
+    configuration.setAddEntryTimeout((int) JournalSettings.APPEND_TIMEOUT.toSeconds());
+    configuration.setReadEntryTimeout((int) JournalSettings.APPEND_TIMEOUT.toSeconds());
     configuration.setFirstSpeculativeReadTimeout(SPECULATIVE_READ_MILLIS);
     configuration.setClientConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
     configuration.setNumIOThreads(ioThreads());
