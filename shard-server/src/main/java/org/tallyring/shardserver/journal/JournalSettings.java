@@ -30,9 +30,6 @@ public record JournalSettings(
   /** The maximum entry size. A bookie accepts about 5 MiB. */
   public static final int MAX_ENTRY_BYTES = 1 << 20;
 
-  /** The read size of a replay, which buffers two chunks. */
-  public static final int REPLAY_CHUNK_BYTES = 4 << 20;
-
   private static final Duration MAX_RETENTION = Duration.ofDays(36_500);
 
   public JournalSettings {

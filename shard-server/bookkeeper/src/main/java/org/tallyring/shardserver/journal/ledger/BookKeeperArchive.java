@@ -23,18 +23,12 @@ final class BookKeeperArchive implements SnapshotArchive {
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
   private final DiskMonitor disks;
-  private final int readBytes;
 
-  /**
-   * Creates the archive.
-   *
-   * @param readBytes the approximate size of one read
-   */
-  BookKeeperArchive(Ledgers ledgers, AvailableBookies bookies, DiskMonitor disks, int readBytes) {
+  /** Creates the archive. */
+  BookKeeperArchive(Ledgers ledgers, AvailableBookies bookies, DiskMonitor disks) {
     this.disks = disks;
     this.ledgers = ledgers;
     this.bookies = bookies;
-    this.readBytes = readBytes;
   }
 
   @Override
@@ -102,7 +96,7 @@ final class BookKeeperArchive implements SnapshotArchive {
     ReadHandle ledger = BlockingLedger.await(ledgers.recover(reference.getLedgerId()));
     try {
       long footer = ledger.getLastAddConfirmed();
-      long step = ChunkedReader.entriesPerChunk(ledger, readBytes);
+      long step = ChunkedReader.entriesPerChunk(ledger, ChunkedReader.CHUNK_BYTES);
       SnapshotChecksum checksum = new SnapshotChecksum();
       for (long first = 0; first < footer; first += step) {
         for (byte[] chunk : readEntries(ledger, first, Math.min(first + step, footer) - 1)) {

@@ -96,7 +96,7 @@ public final class BookKeeperJournals implements RangeJournals {
     this.history =
         new LedgerHistory(settings, (ZonePlacement) client.placement(), disks::largestReserve);
     this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
-    this.sharedLedgerReader = new SharedLedgerReader(ledgers, JournalSettings.REPLAY_CHUNK_BYTES);
+    this.sharedLedgerReader = new SharedLedgerReader(ledgers);
   }
 
   private BookKeeperJournals start() {
@@ -259,8 +259,7 @@ public final class BookKeeperJournals implements RangeJournals {
         rangeId,
         owner,
         executor,
-        new JournalRecovery(
-            ledgers, JournalSettings.REPLAY_CHUNK_BYTES, rangeId, replay, executor, replays),
+        new JournalRecovery(ledgers, rangeId, replay, executor, replays),
         store,
         ledgers,
         bookies,
@@ -298,10 +297,7 @@ public final class BookKeeperJournals implements RangeJournals {
   public CompletableFuture<StoredJournal> stored(int rangeId) {
     return store
         .read(rangeId)
-        .thenApply(
-            stored ->
-                new StoredLedgers(
-                    ledgers, JournalSettings.REPLAY_CHUNK_BYTES, rangeId, stored.value()));
+        .thenApply(stored -> new StoredLedgers(ledgers, rangeId, stored.value()));
   }
 
   @Override
@@ -317,7 +313,7 @@ public final class BookKeeperJournals implements RangeJournals {
 
   /** Where named snapshots are stored, on the same bookies. */
   public SnapshotArchive archive() {
-    return new BookKeeperArchive(ledgers, bookies, disks, JournalSettings.REPLAY_CHUNK_BYTES);
+    return new BookKeeperArchive(ledgers, bookies, disks);
   }
 
   /** Registers the metrics of appends, bookies and history files. */

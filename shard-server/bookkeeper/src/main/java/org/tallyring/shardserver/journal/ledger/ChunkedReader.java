@@ -33,6 +33,9 @@ final class ChunkedReader {
   /** Caps the number of requests when entries are small. */
   private static final long MAX_ENTRIES_PER_CHUNK = 1_024;
 
+  /** The approximate size of one read of a replay. */
+  static final int CHUNK_BYTES = 4 << 20;
+
   private final List<Stretch> chunks;
   private final Executor executor;
   private final EntryConsumer consumer;
@@ -47,14 +50,13 @@ final class ChunkedReader {
   /**
    * Reads the stretches in order.
    *
-   * @param chunkBytes the approximate size of one read
    * @param executor where the consumer is called, one entry at a time
    */
   static CompletableFuture<Void> read(
-      List<Stretch> stretches, int chunkBytes, Executor executor, EntryConsumer consumer) {
+      List<Stretch> stretches, Executor executor, EntryConsumer consumer) {
     List<Stretch> chunks = new ArrayList<>();
     for (Stretch stretch : stretches) {
-      long step = entriesPerChunk(stretch.ledger(), chunkBytes);
+      long step = entriesPerChunk(stretch.ledger(), CHUNK_BYTES);
       for (long first = stretch.first(); first <= stretch.last(); first += step) {
         long last = Math.min(first + step - 1, stretch.last());
         chunks.add(new Stretch(stretch.segment(), stretch.ledger(), first, last));

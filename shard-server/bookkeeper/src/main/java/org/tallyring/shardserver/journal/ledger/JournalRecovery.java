@@ -89,7 +89,6 @@ final class JournalRecovery {
   private record Opened(JournalSegment segment, ReadHandle ledger, long last) {}
 
   private final Ledgers ledgers;
-  private final int chunkBytes;
   private final int rangeId;
   private final JournalReplay replay;
   private final Executor executor;
@@ -125,13 +124,11 @@ final class JournalRecovery {
 
   JournalRecovery(
       Ledgers ledgers,
-      int chunkBytes,
       int rangeId,
       JournalReplay replay,
       Executor executor,
       ConcurrencyLimiter limiter) {
     this.ledgers = ledgers;
-    this.chunkBytes = chunkBytes;
     this.rangeId = rangeId;
     this.replay = replay;
     this.executor = executor;
@@ -286,7 +283,7 @@ final class JournalRecovery {
         .recover(candidate.getLedgerId())
         .thenCompose(
             ledger ->
-                SnapshotLedger.read(ledger, candidate, chunkBytes, executor)
+                SnapshotLedger.read(ledger, candidate, executor)
                     .whenComplete((read, failure) -> ledger.closeAsync()))
         .thenAcceptAsync(
             chunks -> {
@@ -383,7 +380,7 @@ final class JournalRecovery {
     }
     // A failed read may have left some.
     takeGroup();
-    return ChunkedReader.read(stretches, chunkBytes, executor, this::replay)
+    return ChunkedReader.read(stretches, executor, this::replay)
         .thenRunAsync(this::replayGroup, executor);
   }
 

@@ -33,12 +33,10 @@ final class SharedLedgerReader {
       int readers) {}
 
   private final Ledgers ledgers;
-  private final int chunkBytes;
   private final Map<Long, SharedRead> readings = new HashMap<>();
 
-  SharedLedgerReader(Ledgers ledgers, int chunkBytes) {
+  SharedLedgerReader(Ledgers ledgers) {
     this.ledgers = ledgers;
-    this.chunkBytes = chunkBytes;
   }
 
   /**
@@ -91,7 +89,6 @@ final class SharedLedgerReader {
                         needed ->
                             ChunkedReader.read(
                                 List.of(needed),
-                                chunkBytes,
                                 executor,
                                 (position, entry) -> groupByRange(entry, entries)))
                     .whenComplete((read, failure) -> ledger.closeAsync()))

@@ -55,11 +55,10 @@ final class SnapshotLedger {
 
   /** Reads a snapshot; fails with {@link DamagedSnapshotException} if it is corrupt. */
   static CompletableFuture<List<byte[]>> read(
-      ReadHandle ledger, SnapshotReference reference, int chunkBytes, Executor executor) {
+      ReadHandle ledger, SnapshotReference reference, Executor executor) {
     List<byte[]> entries = new ArrayList<>();
     return ChunkedReader.read(
             List.of(new ChunkedReader.Stretch(0, ledger, 0, ledger.getLastAddConfirmed())),
-            chunkBytes,
             executor,
             (position, entry) -> entries.add(entry))
         .thenApply(read -> checked(entries, reference));

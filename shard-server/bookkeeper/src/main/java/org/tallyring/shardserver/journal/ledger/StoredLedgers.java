@@ -25,15 +25,13 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 final class StoredLedgers implements StoredJournal {
 
   private final Ledgers ledgers;
-  private final int chunkBytes;
   private final int rangeId;
   private final RangeRecord range;
   private @Nullable CompletableFuture<ReadHandle> opened;
   private long openedSegment;
 
-  StoredLedgers(Ledgers ledgers, int chunkBytes, int rangeId, RangeRecord range) {
+  StoredLedgers(Ledgers ledgers, int rangeId, RangeRecord range) {
     this.ledgers = ledgers;
-    this.chunkBytes = chunkBytes;
     this.rangeId = rangeId;
     this.range = range;
   }
@@ -68,7 +66,7 @@ final class StoredLedgers implements StoredJournal {
         .read(reference.getLedgerId())
         .thenCompose(
             ledger ->
-                SnapshotLedger.read(ledger, reference, chunkBytes, Runnable::run)
+                SnapshotLedger.read(ledger, reference, Runnable::run)
                     .whenComplete((read, failure) -> ledger.closeAsync()));
   }
 
@@ -102,7 +100,8 @@ final class StoredLedgers implements StoredJournal {
     if (first > last) {
       return after(next(segment), upTo);
     }
-    long end = Math.min(last, first + ChunkedReader.entriesPerChunk(ledger, chunkBytes));
+    long end =
+        Math.min(last, first + ChunkedReader.entriesPerChunk(ledger, ChunkedReader.CHUNK_BYTES));
     return ledger
         .readUnconfirmedAsync(first, end)
         .thenCompose(

@@ -84,7 +84,7 @@ final class JournalRecoveryTest {
 
   private JournalRecovery recovery() {
     return new JournalRecovery(
-        ledgers.ledgers(), 1 << 20, 1, replay, Runnable::run, new ConcurrencyLimiter(1));
+        ledgers.ledgers(), 1, replay, Runnable::run, new ConcurrencyLimiter(1));
   }
 
   private Recovered recover() {

@@ -147,7 +147,7 @@ final class SharedLedgersTest {
       appendTo(sharing(process, idle, ofIdle), ofIdle, "before the checkpoints");
       appendPastCheckpoints(journal, ofBusy);
 
-      SharedLedgerReader reader = new SharedLedgerReader(new Ledgers(client, "test"), 1 << 20);
+      SharedLedgerReader reader = new SharedLedgerReader(new Ledgers(client, "test"));
       assertThat(get(reader.begin(busy, store.record(busy), executor).entries()))
           .hasSizeBetween(1, SharedLedgers.MIN_BUNDLES_PER_CHECKPOINT);
       assertThat(taken(heir, busy)).isEqualTo(ofBusy);
