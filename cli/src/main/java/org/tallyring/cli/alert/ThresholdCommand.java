@@ -15,7 +15,6 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
-import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import picocli.CommandLine;
@@ -79,12 +78,7 @@ public final class ThresholdCommand {
       String namespaceName = namespace.name();
       try (ServerConnection connection = server.connection()) {
         rule.setMetric(metric.name(connection, namespaceName));
-        GetNamespaceRequest lookup =
-            GetNamespaceRequest.newBuilder().setName(namespaceName).build();
-        int scale =
-            Namespaces.scale(
-                connection.admin(stub -> stub.getNamespace(lookup)).getNamespace(),
-                rule.getMetric());
+        int scale = Namespaces.scale(connection.namespace(namespaceName), rule.getMetric());
         RuleFields.parseCounts(fields, rule, scale);
         SetThresholdRequest request =
             SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
@@ -124,10 +118,8 @@ public final class ThresholdCommand {
 
     @Override
     public void run() {
-      GetNamespaceRequest request =
-          GetNamespaceRequest.newBuilder().setName(namespace.name()).build();
-      RuleListing.print(
-          console, output, callAdmin(stub -> stub.getNamespace(request)).getNamespace());
+      String name = namespace.name();
+      RuleListing.print(console, output, connection().namespace(name));
     }
   }
 

@@ -15,13 +15,11 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -135,15 +133,7 @@ public final class LogCommand implements Callable<Integer> {
   }
 
   static List<Integer> allRanges(ServerConnection connection) {
-    return connection
-        .call(
-            TopologyServiceGrpc.newBlockingStub(connection.channel()),
-            stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-        .getTopology()
-        .getRangesList()
-        .stream()
-        .map(RangeOwnership::getRangeId)
-        .toList();
+    return connection.topology().getRangesList().stream().map(RangeOwnership::getRangeId).toList();
   }
 
   private void print(ServerConnection connection, ReadLogRequest.Builder next, LogPrinter printer) {

@@ -24,7 +24,6 @@ import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Task;
@@ -158,12 +157,10 @@ public final class BackupCommand extends AdminCommand {
 
   /** Adds a namespace that may have changed since it was listed, unless it was deleted. */
   private void add(IncrementalBackup backup, NamespaceDefinition listed) throws IOException {
-    GetNamespaceRequest request =
-        GetNamespaceRequest.newBuilder().setName(listed.getName()).build();
     for (int attempt = 1; ; attempt++) {
       try {
         NamespaceDefinition namespace =
-            attempt == 1 ? listed : callAdmin(stub -> stub.getNamespace(request)).getNamespace();
+            attempt == 1 ? listed : connection().namespace(listed.getName());
         backup.add(List.of(namespace), this::secrets);
         return;
       } catch (ConnectorException e) {

@@ -33,11 +33,9 @@ import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.BackUpRangeRequest;
 import org.tallyring.proto.v1.BackUpRangeResponse;
-import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.HistoryFile;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Topology;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**
@@ -77,12 +75,7 @@ final class IncrementalBackup {
     this.connection = connection;
     this.blocks = repository.blocks();
     this.console = console;
-    Topology topology =
-        connection
-            .call(
-                TopologyServiceGrpc.newBlockingStub(connection.channel()),
-                stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-            .getTopology();
+    Topology topology = connection.topology();
     rangeCount = topology.getRangeCount();
     manifest =
         BackupManifest.newBuilder()

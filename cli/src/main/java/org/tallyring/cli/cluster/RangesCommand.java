@@ -9,13 +9,11 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.ExitCode;
-import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.Topology;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -42,12 +40,7 @@ public final class RangesCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (ServerConnection connection = server.connection()) {
-      Topology topology =
-          connection
-              .call(
-                  TopologyServiceGrpc.newBlockingStub(connection.channel()),
-                  stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-              .getTopology();
+      Topology topology = connection.topology();
       ListRangesResponse response =
           connection.admin(stub -> stub.listRanges(ListRangesRequest.getDefaultInstance()));
       print(topology, response);

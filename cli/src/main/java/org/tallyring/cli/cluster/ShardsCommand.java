@@ -14,11 +14,9 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.ExitCode;
-import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -43,12 +41,7 @@ public final class ShardsCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (ServerConnection connection = server.connection()) {
-      Topology topology =
-          connection
-              .call(
-                  TopologyServiceGrpc.newBlockingStub(connection.channel()),
-                  stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-              .getTopology();
+      Topology topology = connection.topology();
       print(topology);
       warn(topology);
       if (topology.getOutOfTouch()) {

@@ -8,10 +8,8 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ArchiveHold;
-import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.HoldJournalRequest;
 import org.tallyring.proto.v1.ListHoldsRequest;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -93,13 +91,7 @@ public final class ArchivesCommand {
         throw CliException.failed(
             "archive " + archive + " holds no journal. See `tally archives list`");
       }
-      int ranges =
-          connection()
-              .call(
-                  TopologyServiceGrpc.newBlockingStub(connection().channel()),
-                  stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-              .getTopology()
-              .getRangeCount();
+      int ranges = connection().topology().getRangeCount();
       for (int range = 0; range < ranges; range++) {
         HoldJournalRequest request =
             HoldJournalRequest.newBuilder().setArchive(archive).setRangeId(range).build();

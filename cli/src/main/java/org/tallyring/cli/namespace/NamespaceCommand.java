@@ -25,7 +25,6 @@ import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
-import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -294,9 +293,8 @@ public final class NamespaceCommand {
     }
 
     private @Nullable String loss(UpdateNamespaceRequest dryRun) {
-      GetNamespaceRequest lookup = GetNamespaceRequest.newBuilder().setName(name).build();
       return describeLoss(
-          callAdmin(stub -> stub.getNamespace(lookup)).getNamespace(),
+          connection().namespace(name),
           callAdmin(stub -> stub.updateNamespace(dryRun)).getNamespace());
     }
   }
@@ -341,9 +339,8 @@ public final class NamespaceCommand {
 
     @Override
     public void run() {
-      GetNamespaceRequest request =
-          GetNamespaceRequest.newBuilder().setName(NameArguments.checked("name", name)).build();
-      show(this, output, callAdmin(stub -> stub.getNamespace(request)).getNamespace());
+      NameArguments.checked("name", name);
+      show(this, output, connection().namespace(name));
     }
   }
 

@@ -2,8 +2,6 @@ package org.tallyring.cli.option;
 
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.proto.v1.GetNamespaceRequest;
-import org.tallyring.proto.v1.NamespaceDefinition;
 import picocli.CommandLine.Option;
 
 /** The {@code --metric} option. */
@@ -26,12 +24,6 @@ public final class MetricOption {
     if (metric != null) {
       return NameArguments.checked("--metric", metric);
     }
-    NamespaceDefinition definition =
-        connection
-            .admin(
-                stub ->
-                    stub.getNamespace(GetNamespaceRequest.newBuilder().setName(namespace).build()))
-            .getNamespace();
-    return definition.getMetrics(0).getName();
+    return connection.namespace(namespace).getMetrics(0).getName();
   }
 }

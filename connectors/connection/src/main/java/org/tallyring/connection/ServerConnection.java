@@ -27,6 +27,11 @@ import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /**
  * A blocking connection to one server, usually an aggregator. Thread-safe.
@@ -139,6 +144,20 @@ public final class ServerConnection implements AutoCloseable {
   /** Calls the admin service through {@link #call}. */
   public <T> T admin(Function<AdminServiceBlockingStub, T> rpc) {
     return call(AdminServiceGrpc.newBlockingStub(channel), rpc);
+  }
+
+  /** Reads the topology through {@link #call}. */
+  public Topology topology() {
+    return call(
+            TopologyServiceGrpc.newBlockingStub(channel),
+            stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
+        .getTopology();
+  }
+
+  /** Reads the definition of a namespace through {@link #call}. */
+  public NamespaceDefinition namespace(String name) {
+    GetNamespaceRequest request = GetNamespaceRequest.newBuilder().setName(name).build();
+    return admin(stub -> stub.getNamespace(request)).getNamespace();
   }
 
   /**

@@ -67,9 +67,7 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
 
   /** Fails at once if the server is unreachable. */
   void connect() {
-    connection.call(
-        TopologyServiceGrpc.newBlockingStub(connection.channel()),
-        stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()));
+    connection.topology();
   }
 
   Topology topology() {
