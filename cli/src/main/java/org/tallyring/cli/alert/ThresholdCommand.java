@@ -10,7 +10,6 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.cli.output.Console;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
@@ -76,15 +75,13 @@ public final class ThresholdCommand {
           RuleFields.parse(fields).setName(NameArguments.checked("name", name));
       checkBeforeConnecting();
       String namespaceName = namespace.name();
-      try (ServerConnection connection = server.connection()) {
-        rule.setMetric(metric.name(connection, namespaceName));
-        int scale = Namespaces.scale(connection.namespace(namespaceName), rule.getMetric());
-        RuleFields.parseCounts(fields, rule, scale);
-        SetThresholdRequest request =
-            SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
-        RuleListing.print(
-            console, output, connection.admin(stub -> stub.setThreshold(request)).getNamespace());
-      }
+      rule.setMetric(metric.name(connection(), namespaceName));
+      int scale = Namespaces.scale(connection().namespace(namespaceName), rule.getMetric());
+      RuleFields.parseCounts(fields, rule, scale);
+      SetThresholdRequest request =
+          SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
+      RuleListing.print(
+          console, output, callAdmin(stub -> stub.setThreshold(request)).getNamespace());
     }
 
     private void checkBeforeConnecting() {

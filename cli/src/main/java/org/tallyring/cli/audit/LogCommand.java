@@ -3,17 +3,15 @@ package org.tallyring.cli.audit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
@@ -39,14 +37,11 @@ import picocli.CommandLine.Parameters;
       "  tally log 17 --namespace shop --rows --output tsv",
       "  tally log 17 --from 4:120 --limit 10"
     })
-public final class LogCommand implements Callable<Integer> {
+public final class LogCommand extends AdminCommand {
 
   private static final Pattern POSITION =
       Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
 
-  private final Console console;
-
-  @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
 
   @Parameters(
@@ -89,11 +84,11 @@ public final class LogCommand implements Callable<Integer> {
   private boolean rows;
 
   public LogCommand(Console console) {
-    this.console = console;
+    super(console);
   }
 
   @Override
-  public Integer call() {
+  public void run() {
     if (all != rangeIds.isEmpty()) {
       throw CliException.usage("RANGE", rangeIds, "range ids, or --all");
     }
@@ -123,13 +118,10 @@ public final class LogCommand implements Callable<Integer> {
             counted
                 ? LogPrinter.Detail.COUNTED
                 : rows ? LogPrinter.Detail.ROWS : LogPrinter.Detail.BATCHES);
-    try (ServerConnection connection = server.connection()) {
-      for (int rangeId : all ? allRanges(connection) : rangeIds) {
-        print(connection, request.build().toBuilder().setRangeId(rangeId), printer);
-      }
+    for (int rangeId : all ? allRanges(connection()) : rangeIds) {
+      print(connection(), request.build().toBuilder().setRangeId(rangeId), printer);
     }
     console.out().flush();
-    return ExitCode.DONE;
   }
 
   static List<Integer> allRanges(ServerConnection connection) {

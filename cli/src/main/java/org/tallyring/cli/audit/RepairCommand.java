@@ -7,17 +7,15 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DamagedHistory;
@@ -43,11 +41,8 @@ import picocli.CommandLine.Parameters;
       "  tally repair 3 --discard 1742",
       "  tally repair --time --dry-run"
     })
-public final class RepairCommand implements Callable<Integer> {
+public final class RepairCommand extends AdminCommand {
 
-  private final Console console;
-
-  @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
 
@@ -69,19 +64,17 @@ public final class RepairCommand implements Callable<Integer> {
   private record Found(int rangeId, DamagedHistory damage) {}
 
   public RepairCommand(Console console) {
-    this.console = console;
+    super(console);
   }
 
   @Override
-  public Integer call() {
+  public void run() {
     if (time) {
       if (!rangeIds.isEmpty() || !discard.isEmpty()) {
         throw CliException.usage("--time cannot be used with RANGE or --discard");
       }
-      try (ServerConnection connection = server.connection()) {
-        new TimeRepair(console, connection).run(confirmation, output.format());
-      }
-      return ExitCode.DONE;
+      new TimeRepair(console, connection()).run(confirmation, output.format());
+      return;
     }
     for (int rangeId : rangeIds) {
       if (rangeId < 0) {
@@ -93,7 +86,7 @@ public final class RepairCommand implements Callable<Integer> {
       confirmation.require(
           console, () -> "Discard the unreadable contents of the history files " + discard + "?");
     }
-    List<Found> found = run(discarding);
+    List<Found> found = repair(discarding);
     print(found, discarding);
     Set<Long> damaged =
         found.stream()
@@ -111,14 +104,13 @@ public final class RepairCommand implements Callable<Integer> {
               + Joiner.on(',').join(damaged)
               + "`");
     }
-    return ExitCode.DONE;
   }
 
-  private List<Found> run(boolean discarding) {
+  private List<Found> repair(boolean discarding) {
     Set<Found> found = new LinkedHashSet<>();
-    try (ServerConnection connection = server.connection();
-        TaskProgress progress =
-            TaskProgress.of("repair", "ranges", console.terminal().err(), System.err)) {
+    ServerConnection connection = connection();
+    try (TaskProgress progress =
+        TaskProgress.of("repair", "ranges", console.terminal().err(), System.err)) {
       List<Integer> ranges = rangeIds.isEmpty() ? LogCommand.allRanges(connection) : rangeIds;
       for (int i = 0; i < ranges.size(); i++) {
         RepairHistoryRequest request =

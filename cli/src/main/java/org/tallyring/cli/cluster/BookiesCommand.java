@@ -10,7 +10,6 @@ import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ListBookiesRequest;
 import picocli.CommandLine.Command;
@@ -50,9 +49,7 @@ public final class BookiesCommand extends AdminCommand {
   public void run() {
     if (wait != null) {
       Duration limit = DurationOption.parse("--wait", wait);
-      try (ServerConnection connection = server.connection()) {
-        new Replication(console, connection, limit).awaitReplicas();
-      }
+      new Replication(console, connection(), limit).awaitReplicas();
     }
     List<Bookie> bookies =
         callAdmin(stub -> stub.listBookies(ListBookiesRequest.getDefaultInstance()))

@@ -2,13 +2,10 @@ package org.tallyring.cli.cluster;
 
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.Callable;
+import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeOwnership;
@@ -24,28 +21,22 @@ import picocli.CommandLine.Mixin;
       "A range whose owner does not respond has the state UNAVAILABLE."
     },
     footer = {"", "Examples:", "  tally ranges", "  tally ranges --output tsv | cut -f1,2,4"})
-public final class RangesCommand implements Callable<Integer> {
+public final class RangesCommand extends AdminCommand {
 
   private static final String UNAVAILABLE = "UNAVAILABLE";
 
-  private final Console console;
-
-  @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
 
   public RangesCommand(Console console) {
-    this.console = console;
+    super(console);
   }
 
   @Override
-  public Integer call() {
-    try (ServerConnection connection = server.connection()) {
-      Topology topology = connection.topology();
-      ListRangesResponse response =
-          connection.admin(stub -> stub.listRanges(ListRangesRequest.getDefaultInstance()));
-      print(topology, response);
-    }
-    return ExitCode.DONE;
+  public void run() {
+    Topology topology = connection().topology();
+    ListRangesResponse response =
+        callAdmin(stub -> stub.listRanges(ListRangesRequest.getDefaultInstance()));
+    print(topology, response);
   }
 
   private void print(Topology topology, ListRangesResponse response) {

@@ -7,13 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
+import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
@@ -27,30 +24,24 @@ import picocli.CommandLine.Mixin;
       "A stopped shard is DEAD while ranges are still assigned to it, and LEFT after a drain."
     },
     footer = {"", "Examples:", "  tally shards", "  tally shards --output json"})
-public final class ShardsCommand implements Callable<Integer> {
+public final class ShardsCommand extends AdminCommand {
 
-  private final Console console;
-
-  @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
 
   public ShardsCommand(Console console) {
-    this.console = console;
+    super(console);
   }
 
   @Override
-  public Integer call() {
-    try (ServerConnection connection = server.connection()) {
-      Topology topology = connection.topology();
-      print(topology);
-      warn(topology);
-      if (topology.getOutOfTouch()) {
-        console.note(
-            "this list may be stale: the responding shard is disconnected from"
-                + " ZooKeeper. If all shards are, no range can move");
-      }
+  public void run() {
+    Topology topology = connection().topology();
+    print(topology);
+    warn(topology);
+    if (topology.getOutOfTouch()) {
+      console.note(
+          "this list may be stale: the responding shard is disconnected from"
+              + " ZooKeeper. If all shards are, no range can move");
     }
-    return ExitCode.DONE;
   }
 
   /** Prints each distinct warning once, with the shards that report it. */
