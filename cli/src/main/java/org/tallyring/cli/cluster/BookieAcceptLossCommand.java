@@ -41,14 +41,11 @@ public final class BookieAcceptLossCommand extends AdminCommand {
         AcceptBookieLossRequest.newBuilder().setBookieId(bookie).build();
     String problem = callAdmin(stub -> stub.acceptBookieLoss(request)).getProblem();
     if (output.format() == OutputFormat.TABLE) {
-      console
-          .out()
-          .println(
-              problem.isEmpty()
-                  ? bookie + " reports no problem or is not running; nothing has changed"
-                  : bookie
-                      + " continues without the missing data; run `tally verify`, and restore a backup if a range stays closed");
-      console.out().flush();
+      console.println(
+          problem.isEmpty()
+              ? bookie + " reports no problem or is not running; nothing has changed"
+              : bookie
+                  + " continues without the missing data; run `tally verify`, and restore a backup if a range stays closed");
       return;
     }
     Listing listing = new Listing("losses", "bookie", "problem");

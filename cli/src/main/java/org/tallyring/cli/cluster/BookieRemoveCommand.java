@@ -71,13 +71,10 @@ public final class BookieRemoveCommand implements Callable<Integer> {
 
   private void print(int copied, int left) {
     if (output.format() == OutputFormat.TABLE) {
-      console
-          .out()
-          .println(
-              left == 0
-                  ? bookie + " is removed"
-                  : bookie + " is not removed yet: " + left + " ledgers need re-replication");
-      console.out().flush();
+      console.println(
+          left == 0
+              ? bookie + " is removed"
+              : bookie + " is not removed yet: " + left + " ledgers need re-replication");
       return;
     }
     Listing listing = new Listing("removals", "bookie", "copied", "left");

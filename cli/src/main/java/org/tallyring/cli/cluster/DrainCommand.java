@@ -75,13 +75,10 @@ public final class DrainCommand implements Callable<Integer> {
 
   private void print(int handedOff, int left) {
     if (output.format() == OutputFormat.TABLE) {
-      console
-          .out()
-          .println(
-              left == 0
-                  ? shard + " is empty and may be stopped"
-                  : shard + " is handing off " + left + " ranges");
-      console.out().flush();
+      console.println(
+          left == 0
+              ? shard + " is empty and may be stopped"
+              : shard + " is handing off " + left + " ranges");
       return;
     }
     Listing listing = new Listing("drains", "shard", "handed_on", "left");

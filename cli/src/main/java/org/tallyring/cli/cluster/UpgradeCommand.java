@@ -37,8 +37,7 @@ public final class UpgradeCommand {
 
     void print(UpgradeResponse response, String outcome) {
       if (output.format() == OutputFormat.TABLE) {
-        console.out().println("storage format " + response.getStorageFormat() + " " + outcome);
-        console.out().flush();
+        console.println("storage format " + response.getStorageFormat() + " " + outcome);
         return;
       }
       Listing listing = new Listing("formats", "storage_format", "newest_format");

@@ -97,8 +97,7 @@ public final class ArchivesCommand {
             HoldJournalRequest.newBuilder().setArchive(archive).setRangeId(range).build();
         callAdmin(stub -> stub.holdJournal(request));
       }
-      console.out().println("released " + archive);
-      console.out().flush();
+      console.println("released " + archive);
     }
   }
 }

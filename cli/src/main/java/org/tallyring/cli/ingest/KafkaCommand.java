@@ -306,8 +306,7 @@ public final class KafkaCommand implements Callable<Integer> {
           thread.join();
           parts.close();
           report.run();
-          console.out().println(summary(reader));
-          console.out().flush();
+          console.println(summary(reader));
         },
         end);
   }

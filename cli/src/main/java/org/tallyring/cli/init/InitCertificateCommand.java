@@ -68,8 +68,7 @@ final class InitCertificateCommand implements Callable<Integer> {
       throw CliException.failed("cannot issue a certificate: " + e.getMessage(), e);
     }
     console.out().println("wrote " + files.certificate() + " and " + files.key());
-    console.out().println("hosts: " + String.join(", ", names));
-    console.out().flush();
+    console.println("hosts: " + String.join(", ", names));
     warnings.forEach(warning -> console.err().println("warning: " + warning));
     console.err().flush();
     return ExitCode.DONE;

@@ -90,8 +90,7 @@ final class InitNodeCommand implements Callable<Integer> {
                 host);
         console.out().println(bundles.copyCommand(host));
       }
-      console.out().println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
-      console.out().flush();
+      console.println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
       return ExitCode.DONE;
     } catch (IOException e) {
       throw CliException.failed("cannot add a node to " + directory + ": " + e, e);

@@ -85,10 +85,7 @@ final class InitSecurityCommand implements Callable<Integer> {
     }
     warnings.forEach(warning -> console.err().println("warning: " + warning));
     console.err().flush();
-    console
-        .out()
-        .println(directory + (warnings.isEmpty() ? " is set up" : " is set up, with warnings"));
-    console.out().flush();
+    console.println(directory + (warnings.isEmpty() ? " is set up" : " is set up, with warnings"));
     return ExitCode.DONE;
   }
 }

@@ -52,7 +52,6 @@ public abstract class AdminCommand implements Callable<Integer> {
   }
 
   public final void printDeleted(String name) {
-    console.out().println("deleted " + name);
-    console.out().flush();
+    console.println("deleted " + name);
   }
 }

@@ -24,6 +24,12 @@ public record Console(InputStream in, PrintWriter out, PrintWriter err, Terminal
     return new PrintWriter(stream, autoFlush, StandardCharsets.UTF_8);
   }
 
+  /** Prints a line of the result to standard output, and flushes it. */
+  public void println(String line) {
+    out.println(line);
+    out.flush();
+  }
+
   /** Prints a message that is not part of the result to standard error. */
   public void note(String message) {
     err.println("tally: " + message);

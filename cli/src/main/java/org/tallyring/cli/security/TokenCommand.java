@@ -123,8 +123,7 @@ public final class TokenCommand {
     private int create(List<Grant> grants) {
       String caller = name == null ? freeName() : name;
       String token = file.callers().add(caller, grants, day());
-      console.out().println(token);
-      console.out().flush();
+      console.println(token);
       console.note(
           caller + " has the roles " + Grant.text(grants) + "; the token is not shown again");
       return ExitCode.DONE;
@@ -201,8 +200,7 @@ public final class TokenCommand {
 
     private int revoke() {
       file.callers().remove(name);
-      console.out().println("revoked " + name);
-      console.out().flush();
+      console.println("revoked " + name);
       return ExitCode.DONE;
     }
   }

@@ -72,8 +72,7 @@ final class Demo implements AutoCloseable {
       // An empty ranking would come with advice about other windows.
       if (response.getTotal().getRowsCount() > 0) {
         printer.redraw(request, response);
-        console.out().println("generated demo data, " + shop.status() + "; press Ctrl-C to stop");
-        console.out().flush();
+        console.println("generated demo data, " + shop.status() + "; press Ctrl-C to stop");
       }
     } catch (CliException | ConnectorException e) {
       console.note(String.valueOf(e.getMessage()));

@@ -351,8 +351,7 @@ public final class ServerRoles implements Roles {
   }
 
   private void println(String line) {
-    console.out().println(line);
-    console.out().flush();
+    console.println(line);
   }
 
   private void printReady(String name, String host, int port) {
