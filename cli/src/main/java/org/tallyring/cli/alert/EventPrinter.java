@@ -1,7 +1,6 @@
 package org.tallyring.cli.alert;
 
-import java.util.ArrayList;
-import java.util.List;
+import com.google.common.base.Joiner;
 import java.util.Map;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
@@ -95,8 +94,6 @@ final class EventPrinter {
   }
 
   private static String formatDetails(Map<String, Object> details) {
-    List<String> pairs = new ArrayList<>();
-    details.forEach((name, value) -> pairs.add(name + "=" + value));
-    return String.join(" ", pairs);
+    return Joiner.on(" ").withKeyValueSeparator("=").join(details);
   }
 }

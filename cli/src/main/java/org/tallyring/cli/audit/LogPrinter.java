@@ -1,5 +1,6 @@
 package org.tallyring.cli.audit;
 
+import com.google.common.base.Joiner;
 import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
@@ -351,9 +352,7 @@ final class LogPrinter {
   }
 
   private static String formatDetails(Map<String, Object> details) {
-    List<String> pairs = new ArrayList<>();
-    details.forEach((name, value) -> pairs.add(name + "=" + value));
-    return String.join(" ", pairs);
+    return Joiner.on(" ").withKeyValueSeparator("=").join(details);
   }
 
   private static String hex(ByteString bytes) {

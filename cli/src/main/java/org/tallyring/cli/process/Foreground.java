@@ -2,12 +2,12 @@ package org.tallyring.cli.process;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.error.Errors;
 
 /**
  * Runs a server until the process is signalled (Ctrl-C, SIGTERM), and keeps the process alive until
@@ -82,10 +82,7 @@ public final class Foreground {
   }
 
   private static RuntimeException causeOf(CompletableFuture<Void> failed) {
-    Throwable cause = failed.handle((done, failure) -> failure).join();
-    if (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = Errors.unwrap(failed.handle((done, failure) -> failure).join());
     return cause instanceof CliException || cause instanceof ConnectorException
         ? (RuntimeException) cause
         : CliException.failed(

@@ -1,5 +1,6 @@
 package org.tallyring.cli.server;
 
+import com.google.common.base.Throwables;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -16,10 +17,7 @@ final class StartFailure {
    * @param ports the server's listen addresses, which it must have released
    */
   static String reason(Throwable failure, List<ListeningPort> ports) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
+    Throwable root = Throwables.getRootCause(failure);
     String message = root.getMessage() == null ? root.toString() : root.getMessage();
     if (root instanceof FileSystemException file) {
       return message + ": " + problem(file);

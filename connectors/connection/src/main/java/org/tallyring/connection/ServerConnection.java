@@ -1,5 +1,8 @@
 package org.tallyring.connection;
 
+import static com.google.common.collect.Comparators.max;
+import static com.google.common.collect.Comparators.min;
+
 import com.google.common.base.Throwables;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
@@ -175,8 +178,8 @@ public final class ServerConnection implements AutoCloseable {
       Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
       ConnectorException failure;
       try {
-        awaitConnected(shorter(longer(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
-        return rpc.apply(withDeadline(stub, shorter(remaining, timeouts.answer())));
+        awaitConnected(min(max(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
+        return rpc.apply(withDeadline(stub, min(max(remaining, Duration.ZERO), timeouts.answer())));
       } catch (StatusRuntimeException e) {
         failure = ErrorAdvice.of(server, e);
         if (!ErrorAdvice.isRetryable(e)) {
@@ -261,15 +264,6 @@ public final class ServerConnection implements AutoCloseable {
   public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
     awaitConnected(timeouts.connection());
     return new Exchange<>(server, rpc);
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    Duration shorter = one.compareTo(other) < 0 ? one : other;
-    return shorter.isNegative() ? Duration.ZERO : shorter;
-  }
-
-  private static Duration longer(Duration one, Duration other) {
-    return one.compareTo(other) > 0 ? one : other;
   }
 
   private static <S extends AbstractBlockingStub<S>> S withDeadline(S stub, Duration limit) {

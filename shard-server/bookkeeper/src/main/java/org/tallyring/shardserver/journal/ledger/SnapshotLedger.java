@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import com.google.common.base.Throwables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -78,12 +79,9 @@ final class SnapshotLedger {
 
   /** Whether a read failure is permanent. */
   static boolean isLost(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof DamagedSnapshotException) {
-        return true;
-      }
-    }
-    return Ledgers.isGone(failure);
+    return Throwables.getCausalChain(failure).stream()
+            .anyMatch(DamagedSnapshotException.class::isInstance)
+        || Ledgers.isGone(failure);
   }
 
   static DamagedSnapshotException damaged(SnapshotReference reference, String what) {

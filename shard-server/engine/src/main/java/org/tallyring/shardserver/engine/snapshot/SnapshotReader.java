@@ -100,15 +100,7 @@ public final class SnapshotReader {
 
   /** Whether two snapshots are byte-identical, as those of equal states and chunk sizes are. */
   public static boolean isSame(List<byte[]> one, List<byte[]> other) {
-    if (one.size() != other.size()) {
-      return false;
-    }
-    for (int i = 0; i < one.size(); i++) {
-      if (!Arrays.equals(one.get(i), other.get(i))) {
-        return false;
-      }
-    }
-    return true;
+    return Arrays.deepEquals(one.toArray(), other.toArray());
   }
 
   private void readChunk(byte[] chunk) {
