@@ -62,13 +62,12 @@ public final class MetadataFormatter {
         + asOf()
         + (label.getFinal() ? ", final" : ", still counting")
         + revision
-        + (lacksRanges() ? ", " + INCOMPLETE : precision())
+        + (isComplete() ? precision() : ", " + INCOMPLETE)
         + ", "
         + label.getRangesIncluded()
         + " of "
         + label.getRangesTotal()
-        + " ranges"
-        + (label.getRangesOutdated() == 0 ? "" : ", " + label.getRangesOutdated() + " stale");
+        + " ranges";
   }
 
   private String precision() {
@@ -94,30 +93,17 @@ public final class MetadataFormatter {
     return (sampled ? ", estimated from a sample" : "") + standardError + maxError + since;
   }
 
-  /** Whether all ranges are included and none is stale. */
+  /** Whether all ranges are included. */
   public boolean isComplete() {
     return label.getRangesIncluded() >= label.getRangesTotal();
   }
 
-  /** Whether the keys of some ranges are missing, and not just stale. */
-  public boolean lacksRanges() {
-    return label.getRangesIncluded() + label.getRangesOutdated() < label.getRangesTotal();
-  }
-
   /** Returns the warning for an incomplete result. */
   public String incomplete() {
-    // Missing ranges are worse than stale ones, so their warning takes precedence.
-    if (!lacksRanges()) {
-      return label.getRangesOutdated()
-          + " of "
-          + label.getRangesTotal()
-          + " ranges in this result are stale, as of "
-          + asOf()
-          + "; their shards cannot reach ZooKeeper";
-    }
+
     return INCOMPLETE
         + ": only "
-        + (label.getRangesIncluded() + label.getRangesOutdated())
+        + label.getRangesIncluded()
         + " of "
         + label.getRangesTotal()
         + " ranges are in this result; `tally ranges` shows which have no owner";

@@ -2,7 +2,6 @@ package org.tallyring.cli.query;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -33,17 +32,16 @@ record Result(QueryRequest request, QueryResponse response) {
   }
 
   /**
-   * The metadata of the selected or compared period with missing ranges, or else with stale ones;
-   * empty if both are complete.
+   * The metadata of the selected or compared period with missing ranges; empty if neither has any.
    */
   Optional<MetadataFormatter> gaps() {
     return Stream.of(metadata(), new MetadataFormatter(response.getCompared().getLabel()))
         .filter(time -> !time.isComplete())
-        .max(Comparator.comparing(MetadataFormatter::lacksRanges));
+        .findFirst();
   }
 
   boolean lacksRanges() {
-    return gaps().filter(MetadataFormatter::lacksRanges).isPresent();
+    return gaps().isPresent();
   }
 
   ResultTable table() {

@@ -41,20 +41,10 @@ final class MetadataFormatterTest {
   }
 
   @Test
-  void staleRangesDoNotHideMissingOnes() {
-    assertThat(incomplete(40, 0)).startsWith("INCOMPLETE: only 40 of 64 ranges are in this result");
-    assertThat(incomplete(40, 20))
-        .startsWith("INCOMPLETE: only 60 of 64 ranges are in this result");
-    assertThat(incomplete(40, 24)).startsWith("24 of 64 ranges in this result are stale");
-  }
+  void reportsMissingRanges() {
+    AnswerLabel label = AnswerLabel.newBuilder().setRangesTotal(64).setRangesIncluded(40).build();
 
-  private static String incomplete(int included, int outdated) {
-    return new MetadataFormatter(
-            AnswerLabel.newBuilder()
-                .setRangesTotal(64)
-                .setRangesIncluded(included)
-                .setRangesOutdated(outdated)
-                .build())
-        .incomplete();
+    assertThat(new MetadataFormatter(label).incomplete())
+        .startsWith("INCOMPLETE: only 40 of 64 ranges are in this result");
   }
 }

@@ -55,9 +55,7 @@ public final class MetadataFields {
     }
     fields.put("ranges_total", label.getRangesTotal());
     fields.put("ranges_included", label.getRangesIncluded());
-    if (label.getRangesOutdated() > 0) {
-      fields.put("ranges_outdated", label.getRangesOutdated());
-    }
+
     return fields;
   }
 
