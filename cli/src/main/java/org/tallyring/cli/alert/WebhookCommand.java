@@ -91,10 +91,7 @@ public final class WebhookCommand {
               .setSecret(suppliedSecret())
               .build();
       String secret = callAdmin(stub -> stub.setWebhook(request)).getSecret();
-      if (secretFile != null && !secret.equals(request.getSecret())) {
-        throw CliException.failed(
-            "the webhook was set, but the server ignored --secret-file. Upgrade every shard, then retry");
-      }
+
       Listing listing = new Listing("webhooks", "name", "url", "secret");
       listing.add(name, request.getWebhook().getUrl(), secret);
       listing.print(output.format(), console.out());

@@ -194,7 +194,6 @@ public final class BackupCommand extends AdminCommand {
     return namespaces;
   }
 
-  /** Empty if the server is of an earlier release. */
   private List<WebhookSecrets> secrets(NamespaceDefinition namespace) {
     if (namespace.getWebhooksCount() == 0) {
       return List.of();

@@ -86,7 +86,7 @@ final class IncrementalBackup {
     List<String> own = repository.idsByCluster(console::note).get(topology.getClusterId());
     if (own != null) {
       for (BackedUpFile file : repository.read(own.get(own.size() - 1)).getFilesList()) {
-        // A shard that is not upgraded yet sends the token 0 for every file.
+        // In a backup of a shard before 0.5.0, every file has the token 0.
         if (file.getFile().getToken() != 0
             && file.getBlocksList().stream().allMatch(blocks::contains)) {
           knownOf(file.getRangeId()).put(file.getFile(), file);
@@ -173,7 +173,7 @@ final class IncrementalBackup {
       this.batch = batch;
     }
 
-    /** A shard before 0.6.0 sends one namespace per call. */
+    /** Resumes after the last complete namespace if the range becomes unavailable. */
     void run() throws IOException {
       long deadlineNanos = 0;
       int progressAtFailure = -1;

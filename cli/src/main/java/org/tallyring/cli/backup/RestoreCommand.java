@@ -22,6 +22,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.storage.ObjectStore;
@@ -256,19 +257,16 @@ public final class RestoreCommand extends AdminCommand {
     return keys;
   }
 
-  /** Returns the number of keys; empty if the cluster has other ranges, or a shard before 0.6.0. */
+  /** Returns the number of keys; empty if the cluster has other ranges. */
   private static Optional<Long> tryInline(
       RestoreSnapshotRequest request, SnapshotClient snapshots) {
     try {
       return Optional.of(snapshots.restore(request).getKeys());
     } catch (ConnectorException e) {
-      return switch (Errors.reasonOf(e)) {
-        case ERROR_REASON_SNAPSHOT_MISMATCH,
-            ERROR_REASON_SNAPSHOT_NOT_FOUND,
-            ERROR_REASON_UPGRADE_REQUIRED ->
-            Optional.empty();
-        default -> throw e;
-      };
+      if (Errors.reasonOf(e) == ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH) {
+        return Optional.empty();
+      }
+      throw e;
     }
   }
 

@@ -30,14 +30,7 @@ record RestoredSecrets(AdminCommand cluster, SavedNamespace saved) {
           stub -> stub.setWebhook(request.setSecret(secrets.getPreviousSecret()).build()));
       request.setSecretOverlapMillis(overlapMillis);
     }
-    String secret =
-        cluster
-            .callAdmin(stub -> stub.setWebhook(request.setSecret(secrets.getSecret()).build()))
-            .getSecret();
-    // A server of an earlier release ignores the field.
-    if (!secret.equals(secrets.getSecret())) {
-      reportNewSecret(webhook);
-    }
+    cluster.callAdmin(stub -> stub.setWebhook(request.setSecret(secrets.getSecret()).build()));
   }
 
   /** Omits the URL, which often holds a secret. */

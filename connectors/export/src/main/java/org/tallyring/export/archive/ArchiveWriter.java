@@ -245,10 +245,8 @@ final class ArchiveWriter {
   private List<CountedChange> ofLineage(ReadCountedResponse page) {
     List<CountedChange> changes = new ArrayList<>();
     for (CountedChange change : page.getChangesList()) {
-      // A shard of 0.6.0 does not say what it restores.
       if (change.hasRestoreStarted()
-          && (!change.hasReplacesUid()
-              || isOfLineage(change.getReplacesUid())
+          && (isOfLineage(change.getReplacesUid())
               || change.getRestoredFrom().getUidsList().stream().anyMatch(this::isOfLineage))) {
         noteUid(change.getNamespaceUid());
       }
