@@ -2,9 +2,9 @@ package org.tallyring.query.text;
 
 import java.time.DateTimeException;
 import java.time.Duration;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.TimeSelection;
 
@@ -40,16 +40,8 @@ public final class SpanText {
 
   /** Returns zero, which is not a valid span length, for malformed text. */
   private static Duration length(String text) {
-    Matcher matcher = NUMBER_AND_UNIT.matcher(text);
-    if (matcher.matches()) {
-      long amount = Long.parseLong(matcher.group(1));
-      return switch (matcher.group(2)) {
-        case "ms" -> Duration.ofMillis(amount);
-        case "s" -> Duration.ofSeconds(amount);
-        case "m" -> Duration.ofMinutes(amount);
-        case "h" -> Duration.ofHours(amount);
-        default -> Duration.ofDays(amount);
-      };
+    if (NUMBER_AND_UNIT.matcher(text).matches()) {
+      return DurationText.parse(text);
     }
     try {
       return Duration.parse(text);

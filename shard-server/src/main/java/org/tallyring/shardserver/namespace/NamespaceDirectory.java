@@ -46,23 +46,12 @@ public final class NamespaceDirectory {
    */
   public CompletableFuture<NamespaceDefinition> find(String name, Collection<String> metrics) {
     String wanted = name.isEmpty() ? Namespaces.DEFAULT : name;
-    String violation = NameRules.violation("namespace", wanted);
-    if (violation != null) {
-      return CompletableFuture.failedFuture(
-          Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation));
-    }
+
     @Nullable NamespaceDefinition seen = watch.view().namespaces().get(wanted);
     if (seen != null && metricsOf(seen).containsAll(metrics)) {
       return CompletableFuture.completedFuture(seen);
     }
-    return Calls.mapStoreFailure(store.read(wanted))
-        .thenApply(
-            stored -> {
-              if (stored.version() == Versioned.ABSENT) {
-                throw namespaceNotFound(wanted);
-              }
-              return stored.value();
-            });
+    return findStored(wanted).thenApply(Versioned::value);
   }
 
   /** Reads a definition from the store, bypassing the view; fails like {@link #find}. */
