@@ -1,13 +1,11 @@
 package org.tallyring.access;
 
+import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeParseException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -94,15 +92,7 @@ public record CallerLine(
 
   /** Returns the stored form of a token. Tokens are long and random, so the hash needs no salt. */
   static String hashOf(String token) {
-    try {
-      return HASH
-          + HexFormat.of()
-              .formatHex(
-                  MessageDigest.getInstance("SHA-256")
-                      .digest(token.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every JDK has SHA-256", impossible);
-    }
+    return HASH + Hashing.sha256().hashString(token, StandardCharsets.UTF_8);
   }
 
   /** Returns the stored form of a name in a certificate. */

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.alert;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -7,7 +8,6 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Optional;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.tallyring.proto.v1.Webhook;
@@ -20,7 +20,6 @@ import org.tallyring.proto.v1.Webhook;
 public final class WebhookSecret {
 
   private static final String PREFIX = "whsec_";
-  private static final String HMAC = "HmacSHA256";
   private static final int MIN_BYTES = 24;
   private static final int MAX_BYTES = 64;
   private static final int NONCE_BYTES = 12;
@@ -137,12 +136,6 @@ public final class WebhookSecret {
   }
 
   private static byte[] hmac(byte[] key, byte[] message) {
-    try {
-      Mac mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
-      return mac.doFinal(message);
-    } catch (GeneralSecurityException impossible) {
-      throw new IllegalStateException("this JVM does not support " + HMAC, impossible);
-    }
+    return Hashing.hmacSha256(key).hashBytes(message).asBytes();
   }
 }

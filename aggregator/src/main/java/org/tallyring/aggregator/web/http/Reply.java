@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.web.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.hash.Hashing;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
@@ -8,8 +9,6 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -66,11 +65,7 @@ public final class Reply {
     if (document.get("compared") instanceof ObjectNode compared) {
       withoutTimes.putObject("compared").<ObjectNode>setAll(compared).remove("as_of");
     }
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(Json.bytes(withoutTimes));
-      return HexFormat.of().formatHex(hash, 0, TAG_BYTES);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java has SHA-256", impossible);
-    }
+    byte[] hash = Hashing.sha256().hashBytes(Json.bytes(withoutTimes)).asBytes();
+    return HexFormat.of().formatHex(hash, 0, TAG_BYTES);
   }
 }

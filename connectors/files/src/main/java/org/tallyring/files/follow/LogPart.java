@@ -1,8 +1,7 @@
 package org.tallyring.files.follow;
 
+import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -31,13 +30,8 @@ public final class LogPart {
 
   /** The part name for the first {@code length} bytes. */
   public static String name(byte[] head, int length) {
-    try {
-      MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      sha256.update(head, 0, length);
-      return length + "-" + HexFormat.of().formatHex(sha256.digest(), 0, HASH_BYTES);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java platform has SHA-256", impossible);
-    }
+    byte[] hash = Hashing.sha256().hashBytes(head, 0, length).asBytes();
+    return length + "-" + HexFormat.of().formatHex(hash, 0, HASH_BYTES);
   }
 
   /**
