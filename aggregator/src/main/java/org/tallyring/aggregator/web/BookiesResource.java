@@ -23,13 +23,7 @@ import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.UpdateClusterRequest;
 
 /** The routes that list and decommission bookies, and raise their replicas. */
-final class BookiesResource {
-
-  private final ForwardedAdminService admin;
-
-  BookiesResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record BookiesResource(ForwardedAdminService admin) {
 
   /** Lists the bookies, including those that are down but not decommissioned. */
   @Get("/v1/bookies")

@@ -30,17 +30,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.query.text.MessageDocument;
 
 /** The routes for the topology, range statistics and health probes. */
-final class ClusterResource {
-
-  private final Cluster cluster;
-  private final CollectedRankings rankings;
-  private final ForwardedAdminService admin;
-
-  ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdminService admin) {
-    this.cluster = cluster;
-    this.rankings = rankings;
-    this.admin = admin;
-  }
+record ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdminService admin) {
 
   /** The diagnosis of the cluster. Its verdict does not change the HTTP status. */
   @Get("/v1/status")

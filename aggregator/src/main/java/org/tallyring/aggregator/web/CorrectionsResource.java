@@ -28,17 +28,11 @@ import org.tallyring.proto.v1.DeleteMetricRequest;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
 
 /** The routes that delete keys and metrics, add labels and update a namespace. */
-final class CorrectionsResource {
+record CorrectionsResource(ForwardedAdminService admin) {
 
   private static final String DRY_RUN = "dry_run";
   private static final String PREFIX = "prefix";
   private static final String METRIC = "metric";
-
-  private final ForwardedAdminService admin;
-
-  CorrectionsResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
 
   /** Deletes one key. */
   @Delete("regex:^/v1/namespaces/(?<namespace>[^/]+)/keys/[^/]+$")

@@ -16,20 +16,10 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.WatchEventsRequest;
 
 /** Streams the events of {@code WatchEvents} as server-sent events. */
-final class EventStreamResource {
+record EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lifetime) {
 
   private static final List<String> PARAMETERS =
       List.of("namespace", "kinds", "kept", "resume", "sample");
-
-  private final Cluster cluster;
-  private final ShardCalls calls;
-  private final StreamLifetime lifetime;
-
-  EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lifetime) {
-    this.lifetime = lifetime;
-    this.cluster = cluster;
-    this.calls = calls;
-  }
 
   /** Streams new events, or resumes an earlier stream. */
   @Get("/v1/events")

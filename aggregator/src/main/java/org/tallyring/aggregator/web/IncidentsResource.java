@@ -18,13 +18,7 @@ import org.tallyring.proto.v1.ListIncidentsRequest;
 import org.tallyring.proto.v1.OpenIncident;
 
 /** The route for the open incidents of a namespace's threshold rules. */
-final class IncidentsResource {
-
-  private final ForwardedAdminService admin;
-
-  IncidentsResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record IncidentsResource(ForwardedAdminService admin) {
 
   @Get("/v1/namespaces/{namespace}/incidents")
   @PermissionOf("AdminService/ListIncidents")

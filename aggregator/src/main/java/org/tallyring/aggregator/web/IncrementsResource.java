@@ -20,13 +20,7 @@ import org.tallyring.proto.v1.ListIncrementsRequest;
 import org.tallyring.query.text.IncrementsDocument;
 
 /** The route that lists the increments of a key. */
-final class IncrementsResource {
-
-  private final ForwardedAdminService admin;
-
-  IncrementsResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record IncrementsResource(ForwardedAdminService admin) {
 
   /** A page of the counted increments of one key, latest first. */
   @Get("/v1/namespaces/{namespace}/events")

@@ -27,13 +27,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SwapMetricRequest;
 
 /** The routes for a namespace's metrics: their definitions and statistics. */
-final class MetricsResource {
-
-  private final ForwardedAdminService admin;
-
-  MetricsResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record MetricsResource(ForwardedAdminService admin) {
 
   @Get("/v1/namespaces/{namespace}/metrics")
   @PermissionOf("AdminService/GetMetricStats")

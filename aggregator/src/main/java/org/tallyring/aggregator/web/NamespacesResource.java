@@ -35,13 +35,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 
 /** The routes that list, create, limit and delete namespaces. */
-final class NamespacesResource {
-
-  private final ForwardedAdminService admin;
-
-  NamespacesResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record NamespacesResource(ForwardedAdminService admin) {
 
   /** Lists the namespaces that the caller may see, with their metrics. */
   @Get("/v1/namespaces")

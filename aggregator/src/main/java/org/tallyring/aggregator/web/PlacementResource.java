@@ -35,15 +35,7 @@ import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 
 /** The routes that show and change the assignment of ranges to shards. */
-final class PlacementResource {
-
-  private final Cluster cluster;
-  private final ForwardedAdminService admin;
-
-  PlacementResource(Cluster cluster, ForwardedAdminService admin) {
-    this.cluster = cluster;
-    this.admin = admin;
-  }
+record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
 
   /** Lists the shards with their states, including those that are down but not removed. */
   @Get("/v1/shards")

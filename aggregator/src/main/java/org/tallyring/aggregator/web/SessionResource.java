@@ -22,15 +22,9 @@ import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.aggregator.web.http.RestAuthorizer;
 
 /** The routes for the web UI's browser session. */
-final class SessionResource {
+record SessionResource(Authenticator authenticator) {
 
   private static final String SAME_SITE = "Strict";
-
-  private final Authenticator authenticator;
-
-  SessionResource(Authenticator authenticator) {
-    this.authenticator = authenticator;
-  }
 
   /** Returns the caller's name and grants. */
   @Get("/v1/session")

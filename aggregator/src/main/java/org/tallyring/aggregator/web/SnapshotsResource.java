@@ -31,13 +31,7 @@ import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.SnapshotInfo;
 
 /** The routes for named snapshots. Create and restore have no timeout, and respond when done. */
-final class SnapshotsResource {
-
-  private final ForwardedAdminService admin;
-
-  SnapshotsResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record SnapshotsResource(ForwardedAdminService admin) {
 
   /**
    * Lists the snapshots that the caller may see. An incomplete one is in progress or was

@@ -32,18 +32,10 @@ import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 
 /** The routes for a namespace's threshold rules. */
-final class ThresholdsResource {
+record ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces) {
 
   private static final List<String> FIELDS =
       Stream.concat(Stream.of("metric"), DefinitionField.names(RuleFields.ALL).stream()).toList();
-
-  private final ForwardedAdminService admin;
-  private final NamespaceCache namespaces;
-
-  ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces) {
-    this.admin = admin;
-    this.namespaces = namespaces;
-  }
 
   @Get("/v1/namespaces/{namespace}/thresholds")
   @Permission(Scope.NAMESPACE)

@@ -17,13 +17,7 @@ import org.tallyring.proto.v1.GetUsageRequest;
 import org.tallyring.query.text.MessageDocument;
 
 /** The route of the usage report. Its fields are those of the RPC; unset ones are omitted. */
-final class UsageResource {
-
-  private final ForwardedAdminService admin;
-
-  UsageResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
+record UsageResource(ForwardedAdminService admin) {
 
   /** Heap and disk by namespace, metric and kind. */
   @Get("/v1/usage")

@@ -31,17 +31,11 @@ import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 
 /** The routes for the webhooks that receive a namespace's threshold events. */
-final class WebhooksResource {
+record WebhooksResource(ForwardedAdminService admin) {
 
   private static final List<String> FIELDS =
       Stream.concat(DefinitionField.names(WebhookFields.ALL).stream(), Stream.of("secret"))
           .toList();
-
-  private final ForwardedAdminService admin;
-
-  WebhooksResource(ForwardedAdminService admin) {
-    this.admin = admin;
-  }
 
   /** Lists a namespace's webhooks with their delivery status. */
   @Get("/v1/namespaces/{namespace}/webhooks")
