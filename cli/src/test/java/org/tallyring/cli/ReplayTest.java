@@ -31,8 +31,8 @@ import org.tallyring.files.NewMetrics;
 import org.tallyring.files.Rejections;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.ReplayTarget;
-import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
+import org.tallyring.mapping.MappingOptions;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
@@ -332,8 +332,8 @@ final class ReplayTest {
     List<String> notes = new ArrayList<>();
     StringWriter rejected = new StringWriter();
     HostPort server = HostPort.parse("server", cluster.address());
-    ColumnRef key = new ColumnRef("--key", "items.sku");
-    InputColumns columns = new InputColumns(key, null, null, null, null, null, null, Map.of());
+    InputColumns columns =
+        MappingOptions.parse(Map.of("key", List.of("items.sku")), name -> "--" + name);
     ReplayPlan plan =
         ReplayPlan.of(
             columns,

@@ -1,6 +1,7 @@
 package org.tallyring.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.files.Mappings.mapping;
 
 import java.util.List;
 import java.util.Map;
@@ -8,7 +9,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.files.accesslog.CommonForm;
-import org.tallyring.mapping.InputColumns;
 
 final class AccessLogReaderTest {
 
@@ -63,11 +63,7 @@ final class AccessLogReaderTest {
 
   private static ReadRows read(String line) {
     return ReadRows.of(
-        new AccessLogReader(
-            new CommonForm(),
-            LogColumns.of(
-                new InputColumns(null, null, null, null, null, null, null, Map.of()), List.of()),
-            true),
+        new AccessLogReader(new CommonForm(), LogColumns.of(mapping(Map.of()), List.of()), true),
         line + "\n");
   }
 }

@@ -2,12 +2,13 @@ package org.tallyring.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.files.Mappings.mapping;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingException;
 
@@ -197,16 +198,7 @@ final class DelimitedReaderTest {
 
   @Test
   void readsAnEventIdColumn() {
-    InputColumns columns =
-        new InputColumns(
-            new ColumnRef("--key", "k"),
-            null,
-            null,
-            null,
-            null,
-            new ColumnRef("--event-id", "id"),
-            null,
-            Map.of());
+    InputColumns columns = mapping(Map.of("key", "k", "event_id", "id"));
     ReadRows read = ReadRows.of(csv(columns), "id,k\ne-1,a\n\"e,2\",b\n");
 
     assertThat(read.rows).containsExactly("2|a|null|null|null|e-1", "3|b|null|null|null|e,2");
@@ -214,16 +206,7 @@ final class DelimitedReaderTest {
 
   @Test
   void readsLabelColumns() {
-    InputColumns columns =
-        new InputColumns(
-            new ColumnRef("--key", "k"),
-            null,
-            null,
-            null,
-            null,
-            null,
-            null,
-            Map.of("country", new ColumnRef("--label country", "Region")));
+    InputColumns columns = mapping(Map.of("key", "k", "label", "country=Region"));
     ReadRows read = ReadRows.of(csv(columns), "region,k\nDE,a\n\"Korea, Republic of\",b\n,c\n");
 
     assertThat(read.rows)
@@ -238,15 +221,15 @@ final class DelimitedReaderTest {
   }
 
   static InputColumns columns(
-      String key, @Nullable String time, @Nullable String metric, @Nullable String delta) {
-    return new InputColumns(
-        new ColumnRef("--key", key),
-        time == null ? null : new ColumnRef("--time", time),
-        null,
-        metric == null ? null : new ColumnRef("--metric-column", metric),
-        delta == null ? null : new ColumnRef("--delta", delta),
-        null,
-        null,
-        Map.of());
+      @Nullable String key,
+      @Nullable String time,
+      @Nullable String metric,
+      @Nullable String delta) {
+    Map<String, String> options = new HashMap<>();
+    options.compute("key", (name, none) -> key);
+    options.compute("time", (name, none) -> time);
+    options.compute("metric_column", (name, none) -> metric);
+    options.compute("delta", (name, none) -> delta);
+    return mapping(options);
   }
 }

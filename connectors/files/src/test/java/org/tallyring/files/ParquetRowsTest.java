@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.files.Mappings.mapping;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 
 /** Reads files that DuckDB writes, so that the writer shares no code with the reader. */
@@ -40,10 +40,7 @@ final class ParquetRowsTest {
             "SELECT [i] AS other, i * 3 AS n, CASE WHEN i % 7 > 0 THEN 'k' || i % 5 END AS k FROM range(5000) t(i)",
             "ROW_GROUP_SIZE 2048, COMPRESSION " + compression);
 
-    assertThat(
-            read(
-                file,
-                new InputColumns(column("k"), null, null, null, column("n"), null, null, Map.of())))
+    assertThat(read(file, mapping(Map.of("key", "k", "delta", "n"))))
         .isEqualTo(
             IntStream.range(0, 5000)
                 .mapToObj(
@@ -81,8 +78,7 @@ final class ParquetRowsTest {
         write(
             "SELECT 'a' AS k, TIMESTAMP '2024-03-01 08:00:00' AS t FROM range(1500)",
             "COMPRESSION snappy");
-    InputColumns columns =
-        new InputColumns(column("k"), column("t"), null, null, null, null, null, Map.of());
+    InputColumns columns = mapping(Map.of("key", "k", "time", "t"));
     ReplayPlan plan =
         ReplayPlan.of(
             columns,
@@ -110,11 +106,7 @@ final class ParquetRowsTest {
             "SELECT * FROM (VALUES (5, [{'sku': 'a'}, {'sku': 'b'}]), (6, []), (7, NULL), (8, [{'sku': 'c'}])) t(n, items)",
             "COMPRESSION " + compression);
 
-    assertThat(
-            read(
-                file,
-                new InputColumns(
-                    column("items.sku"), null, null, null, column("n"), null, null, Map.of())))
+    assertThat(read(file, mapping(Map.of("key", "items.sku", "delta", "n"))))
         .containsExactly("1|a|null|null|5", "1|b|null|null|5", "4|c|null|null|8");
   }
 
@@ -124,11 +116,7 @@ final class ParquetRowsTest {
     Path file =
         Files.move(write("SELECT 2 AS n", "COMPRESSION snappy"), partition.resolve("0.parquet"));
 
-    assertThat(
-            read(
-                file,
-                new InputColumns(
-                    column("shop"), column("dt"), null, null, column("n"), null, null, Map.of())))
+    assertThat(read(file, mapping(Map.of("key", "shop", "time", "dt", "delta", "n"))))
         .containsExactly("1|a b|2024-03-01|null|2");
   }
 
@@ -166,10 +154,6 @@ final class ParquetRowsTest {
   }
 
   private static InputColumns key(String name) {
-    return new InputColumns(column(name), null, null, null, null, null, null, Map.of());
-  }
-
-  private static ColumnRef column(String name) {
-    return new ColumnRef("--key", name);
+    return mapping(Map.of("key", name));
   }
 }

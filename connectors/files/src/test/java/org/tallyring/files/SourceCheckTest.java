@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.follow.LogPart;
-import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.InputRow;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -235,15 +234,7 @@ final class SourceCheckTest {
   }
 
   private static InputColumns columns(@Nullable String key, @Nullable String time) {
-    return new InputColumns(
-        key == null ? null : new ColumnRef("--key", key),
-        time == null ? null : new ColumnRef("--time", time),
-        null,
-        null,
-        null,
-        null,
-        null,
-        Map.of());
+    return DelimitedReaderTest.columns(key, time, null, null);
   }
 
   private InputFile file(String name, String text) throws IOException {

@@ -47,33 +47,6 @@ public record InputColumns(
     Set<String> nulls,
     boolean legacy) {
 
-  /** Creates a mapping without row options. */
-  public InputColumns(
-      @Nullable ColumnRef key,
-      @Nullable ColumnRef time,
-      @Nullable ColumnRef clock,
-      @Nullable ColumnRef metric,
-      @Nullable ColumnRef delta,
-      @Nullable ColumnRef eventId,
-      @Nullable ColumnRef user,
-      Map<String, ColumnRef> labels) {
-    this(
-        key == null ? List.of() : List.of(key),
-        time,
-        clock,
-        metric,
-        delta,
-        eventId,
-        user,
-        labels,
-        RowOptions.NONE,
-        AmountColumns.NONE,
-        /* changes= */ false,
-        /* decimalMark= */ null,
-        /* nulls= */ Set.of(),
-        /* legacy= */ false);
-  }
-
   /** The same columns with other row options. */
   public InputColumns with(RowOptions options) {
     return new InputColumns(
