@@ -183,11 +183,6 @@ public final class Tally {
     return args.length > 1 && args[1].equals("remove");
   }
 
-  /** Builds the command line with all commands. */
-  static CommandLine commandLine(Console console, Roles roles) {
-    return commandLine(console, () -> roles, "");
-  }
-
   /**
    * Builds only the command that is called, because building all takes 0.2 s, longer than many
    * commands run.

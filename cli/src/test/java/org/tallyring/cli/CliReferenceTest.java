@@ -25,7 +25,8 @@ final class CliReferenceTest {
     Console console =
         new Console(InputStream.nullInputStream(), discarded, discarded, Terminal.NONE);
     String generated =
-        CliReference.of(Tally.commandLine(console, new ServerRoles(console)).getCommandSpec());
+        CliReference.of(
+            Tally.commandLine(console, () -> new ServerRoles(console), "").getCommandSpec());
     if (Boolean.getBoolean(CliReference.UPDATE_PROPERTY)) {
       Files.writeString(PAGE, generated);
     }

@@ -68,7 +68,7 @@ final class HelpExamplesTest {
     PrintWriter discarded = new PrintWriter(Writer.nullWriter());
     Console console =
         new Console(InputStream.nullInputStream(), discarded, discarded, Terminal.NONE);
-    tally = Tally.commandLine(console, new ServerRoles(console));
+    tally = Tally.commandLine(console, () -> new ServerRoles(console), "");
     cluster =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .fallbackHandlerRegistry(

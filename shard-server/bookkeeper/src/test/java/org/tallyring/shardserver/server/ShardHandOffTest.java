@@ -3,6 +3,7 @@ package org.tallyring.shardserver.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
@@ -63,7 +64,8 @@ final class ShardHandOffTest {
     resources.add(server);
     zooKeeper = server.getConnectString();
     resources.add(
-        JournalBookie.start(BookieSettings.embedded(directory.resolve("bookie"), zooKeeper)));
+        JournalBookie.start(
+            BookieSettings.embedded(directory.resolve("bookie"), zooKeeper, AUTOMATIC_RESERVE)));
   }
 
   @AfterEach

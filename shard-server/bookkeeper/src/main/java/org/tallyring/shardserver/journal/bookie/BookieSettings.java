@@ -56,38 +56,10 @@ public record BookieSettings(
     }
   }
 
-  /** Settings for a bookie that advertises its bind address, and has the automatic reserve. */
-  public BookieSettings(
-      String id,
-      Path directory,
-      String zooKeeper,
-      Duration zooKeeperSessionTimeout,
-      Optional<InetSocketAddress> listen,
-      boolean autoRecovery,
-      boolean replaceStaleRegistration,
-      String zone) {
-    this(
-        id,
-        directory,
-        zooKeeper,
-        zooKeeperSessionTimeout,
-        listen,
-        listen.map(InetSocketAddress::getHostString).orElse("127.0.0.1"),
-        autoRecovery,
-        replaceStaleRegistration,
-        zone,
-        DiskSpace.AUTOMATIC_RESERVE);
-  }
-
   /**
    * Settings for a single machine's only bookie: no port, a short session, and stale registrations
    * replaced.
    */
-  public static BookieSettings embedded(Path directory, String zooKeeper) {
-    return embedded(directory, zooKeeper, DiskSpace.AUTOMATIC_RESERVE);
-  }
-
-  /** The same with a reserve. */
   public static BookieSettings embedded(Path directory, String zooKeeper, long reserveBytes) {
     return new BookieSettings(
         EMBEDDED_ID,

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.append;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
@@ -49,7 +50,7 @@ final class BookieDirectoryTest {
 
   private JournalBookie start(Path dataDir) {
     return JournalBookie.start(
-        BookieSettings.embedded(dataDir, cluster.zooKeeper.getConnectString()));
+        BookieSettings.embedded(dataDir, cluster.zooKeeper.getConnectString(), AUTOMATIC_RESERVE));
   }
 
   /** Starts a bookie, checks that all earlier entries are there, appends one, and stops it. */
@@ -82,9 +83,11 @@ final class BookieDirectoryTest {
             cluster.zooKeeper.getConnectString(),
             Duration.ofSeconds(2),
             Optional.of(new InetSocketAddress("127.0.0.1", 0)),
+            "127.0.0.1",
             false,
             true,
-            BookieZone.NONE));
+            BookieZone.NONE,
+            AUTOMATIC_RESERVE));
   }
 
   @Test
@@ -168,7 +171,8 @@ final class BookieDirectoryTest {
       assertThatThrownBy(
               () ->
                   JournalBookie.start(
-                      BookieSettings.embedded(home, another.zooKeeper.getConnectString())))
+                      BookieSettings.embedded(
+                          home, another.zooKeeper.getConnectString(), AUTOMATIC_RESERVE)))
           .hasMessageContaining("data of another cluster");
     }
     use(home);

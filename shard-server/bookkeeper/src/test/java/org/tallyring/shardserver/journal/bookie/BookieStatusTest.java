@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,8 @@ final class BookieStatusTest {
 
   @Test
   void compactionContinuesOnAFullDisk() {
-    BookieSettings settings = BookieSettings.embedded(Path.of("unused"), "127.0.0.1:1");
+    BookieSettings settings =
+        BookieSettings.embedded(Path.of("unused"), "127.0.0.1:1", AUTOMATIC_RESERVE);
 
     assertThat(BookieConfigurationKeys.of(settings).getIsForceGCAllowWhenNoSpace()).isTrue();
   }

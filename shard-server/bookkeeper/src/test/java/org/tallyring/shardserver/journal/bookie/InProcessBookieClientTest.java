@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -53,7 +54,9 @@ final class InProcessBookieClientTest {
         JournalBookie bookie =
             JournalBookie.start(
                 BookieSettings.embedded(
-                    directory.resolve("near"), cluster.zooKeeper.getConnectString()));
+                    directory.resolve("near"),
+                    cluster.zooKeeper.getConnectString(),
+                    AUTOMATIC_RESERVE));
         BookKeeper inProcess =
             BookKeeperClient.connect(
                 cluster.settings(), delegate -> bookie.inProcessClient(counted(delegate)));

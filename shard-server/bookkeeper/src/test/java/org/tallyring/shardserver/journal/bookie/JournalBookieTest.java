@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.append;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
@@ -70,7 +71,8 @@ final class JournalBookieTest {
   void anEmbeddedBookieKeepsItsEntriesAcrossRestarts() throws Exception {
     try (LocalBookies cluster = new LocalBookies(directory)) {
       BookieSettings bookie =
-          BookieSettings.embedded(directory.resolve("one"), cluster.zooKeeper.getConnectString());
+          BookieSettings.embedded(
+              directory.resolve("one"), cluster.zooKeeper.getConnectString(), AUTOMATIC_RESERVE);
       JournalSettings settings = cluster.settings().withSingleMachine(true);
       try (JournalBookie running = JournalBookie.start(bookie)) {
         assertThat(appendOnce(settings, "first").state).isEmpty();
@@ -179,9 +181,11 @@ final class JournalBookieTest {
                     zooKeeper.connectString(),
                     Duration.ofSeconds(10),
                     Optional.of(new InetSocketAddress("127.0.0.1", 0)),
+                    "127.0.0.1",
                     true,
                     true,
-                    BookieZone.NONE))) {
+                    BookieZone.NONE,
+                    AUTOMATIC_RESERVE))) {
       Awaitility.await().until(() -> zooKeeper.hasEphemeral(RECOVERY, Set.of()));
       Set<Long> expired = zooKeeper.expireAllSessions();
 
@@ -212,8 +216,8 @@ final class JournalBookieTest {
     try (LocalBookies cluster = new LocalBookies(directory)) {
       Path shared = directory.resolve("shared");
       String zooKeeper = cluster.zooKeeper.getConnectString();
-      JournalBookie.start(BookieSettings.embedded(shared, zooKeeper)).close();
-      BookieSettings embedded = BookieSettings.embedded(shared, zooKeeper);
+      JournalBookie.start(BookieSettings.embedded(shared, zooKeeper, AUTOMATIC_RESERVE)).close();
+      BookieSettings embedded = BookieSettings.embedded(shared, zooKeeper, AUTOMATIC_RESERVE);
       BookieSettings renamed =
           new BookieSettings(
               "other",
@@ -221,9 +225,11 @@ final class JournalBookieTest {
               zooKeeper,
               embedded.zooKeeperSessionTimeout(),
               embedded.listen(),
+              "127.0.0.1",
               false,
               true,
-              BookieZone.NONE);
+              BookieZone.NONE,
+              AUTOMATIC_RESERVE);
 
       assertThatThrownBy(() -> JournalBookie.start(renamed))
           .isInstanceOf(IllegalStateException.class)

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.append;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
@@ -48,7 +49,9 @@ final class StaleMetadataTest {
   @BeforeEach
   void startZooKeeper() throws Exception {
     zooKeeper = new ReplaceableZooKeeper(directory);
-    settings = BookieSettings.embedded(directory.resolve("bookie"), zooKeeper.connectString());
+    settings =
+        BookieSettings.embedded(
+            directory.resolve("bookie"), zooKeeper.connectString(), AUTOMATIC_RESERVE);
   }
 
   @AfterEach
