@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import net.jqwik.api.ForAll;
@@ -26,17 +24,9 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
-import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.ownership.intake.RangeIntake;
-import org.tallyring.shardserver.ownership.meter.ShardMeters;
-import org.tallyring.shardserver.ownership.term.RangeHarness;
-import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -67,20 +57,7 @@ class EventIdIntakeTest {
   }
 
   private RangeIntake intake(RangeEngine of) {
-    return new RangeIntake(
-        0,
-        of,
-        journal,
-        new BatchValidator(new RangeTable(1)),
-        ShardClock.trusting(() -> Instant.ofEpochMilli(now)),
-        Runnable::run,
-        new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-        new Quotas(System::nanoTime, 1),
-        Optional::empty,
-        new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
-        RangeHarness.unusedLease(),
-        (position, entry) -> {},
-        cause -> {});
+    return Intakes.of(of, journal, () -> Instant.ofEpochMilli(now));
   }
 
   /** Replays the journal, as a new owner would. */

@@ -3,11 +3,9 @@ package org.tallyring.shardserver.ownership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
@@ -15,36 +13,15 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.admission.Submission;
-import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.ownership.intake.RangeIntake;
-import org.tallyring.shardserver.ownership.meter.ShardMeters;
-import org.tallyring.shardserver.ownership.term.RangeHarness;
-import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 
 /** Admission of quotas. */
 class QuotaIntakeTest {
   private final RangeEngine engine = new RangeEngine(0);
   private final RangeIntake intake =
-      new RangeIntake(
-          0,
-          engine,
-          new ListJournal(),
-          new BatchValidator(new RangeTable(1)),
-          ShardClock.trusting(() -> Instant.ofEpochMilli(1_709_208_000_000L)),
-          Runnable::run,
-          new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-          new Quotas(System::nanoTime, 1),
-          Optional::empty,
-          new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
-          RangeHarness.unusedLease(),
-          (position, entry) -> {},
-          cause -> {});
+      Intakes.of(engine, new ListJournal(), () -> Instant.ofEpochMilli(1_709_208_000_000L));
 
   @Test
   void severalLimitsAndACostOfZeroAreAdmitted() {

@@ -3,12 +3,10 @@ package org.tallyring.shardserver.ownership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.Distinct;
@@ -18,18 +16,10 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
-import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.ownership.intake.RangeIntake;
-import org.tallyring.shardserver.ownership.meter.ShardMeters;
-import org.tallyring.shardserver.ownership.term.RangeHarness;
-import org.tallyring.shardserver.quota.Quotas;
-import org.tallyring.topology.range.RangeTable;
 
 /** Tests how definitions are journaled. */
 class RedefinitionTest {
@@ -42,20 +32,8 @@ class RedefinitionTest {
   private final List<Outcome> outcomes = new ArrayList<>();
 
   private RangeIntake intake(RangeEngine ofEngine) {
-    return new RangeIntake(
-        0,
-        ofEngine,
-        journal,
-        new BatchValidator(new RangeTable(1)),
-        ShardClock.trusting(InstantSource.fixed(Instant.parse("2024-02-29T12:00:00Z"))),
-        Runnable::run,
-        new StateReservation(StateMemory.ofProcess(), "shard-1", 0),
-        new Quotas(System::nanoTime, 1),
-        Optional::empty,
-        new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
-        RangeHarness.unusedLease(),
-        (position, entry) -> {},
-        cause -> {});
+    return Intakes.of(
+        ofEngine, journal, InstantSource.fixed(Instant.parse("2024-02-29T12:00:00Z")));
   }
 
   private static NamespaceDefinition definition(long revision) {
