@@ -443,9 +443,7 @@ final class CommandsTest {
   }
 
   private Shell.Outcome run(String... arguments) {
-    List<String> all = new ArrayList<>(List.of(arguments));
-    all.addAll(List.of("--server", cluster.address()));
-    return shell.run(all.toArray(String[]::new));
+    return shell.runOn(cluster, arguments);
   }
 
   @ParameterizedTest

@@ -57,11 +57,7 @@ final class EventsTest {
   }
 
   private Shell.Outcome run(String... arguments) {
-    String[] all = new String[arguments.length + 2];
-    System.arraycopy(arguments, 0, all, 0, arguments.length);
-    all[arguments.length] = "--server";
-    all[arguments.length + 1] = cluster.address();
-    return shell.run(all);
+    return shell.runOn(cluster, arguments);
   }
 
   @Test

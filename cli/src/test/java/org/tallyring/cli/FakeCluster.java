@@ -141,7 +141,6 @@ final class FakeCluster implements AutoCloseable {
   private final Set<String> eventIds = new HashSet<>();
   private final Set<String> overcounted = new HashSet<>();
   private final List<WindowSelector> selectors = new CopyOnWriteArrayList<>();
-  private final List<GetSeriesRequest> series = new CopyOnWriteArrayList<>();
   private final List<WatchEventsRequest> watches = new CopyOnWriteArrayList<>();
   private final List<LogEntry> log = new CopyOnWriteArrayList<>();
   private final List<ReadLogRequest> logRequests = new CopyOnWriteArrayList<>();
@@ -343,11 +342,6 @@ final class FakeCluster implements AutoCloseable {
     return List.copyOf(selectors);
   }
 
-  /** Returns the series requests, oldest first. */
-  List<GetSeriesRequest> series() {
-    return List.copyOf(series);
-  }
-
   private static NamespaceDefinition namespace(String name, String... metrics) {
     NamespaceDefinition.Builder definition = NamespaceDefinition.newBuilder().setName(name);
     for (String metric : metrics) {
@@ -523,7 +517,6 @@ final class FakeCluster implements AutoCloseable {
     /** Returns the whole count in the first bucket. */
     @Override
     public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
-      series.add(request);
       Interval period = Selections.period(request, BucketWidth.MINUTE, System.currentTimeMillis());
       WindowLevel step = period.level();
       long start = period.startMillis();

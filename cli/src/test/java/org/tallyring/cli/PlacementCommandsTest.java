@@ -3,8 +3,6 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
@@ -34,9 +32,7 @@ final class PlacementCommandsTest {
   }
 
   private Shell.Outcome run(String... arguments) {
-    List<String> all = new ArrayList<>(List.of(arguments));
-    all.addAll(List.of("--server", cluster.address()));
-    return new Shell().run(all.toArray(String[]::new));
+    return new Shell().runOn(cluster, arguments);
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.NodeConfig;
@@ -34,6 +35,13 @@ final class Shell {
 
   Outcome run(String... arguments) {
     return runWithInput("", arguments);
+  }
+
+  /** Runs a client command against a fake cluster. */
+  Outcome runOn(FakeCluster cluster, String... arguments) {
+    return run(
+        Stream.concat(Stream.of(arguments), Stream.of("--server", cluster.address()))
+            .toArray(String[]::new));
   }
 
   Outcome runWithInput(String input, String... arguments) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -14,11 +15,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
@@ -29,6 +27,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SegmentHeader;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.proto.v1.HistoryFile;
+import org.tallyring.shardserver.coordination.CoordinationFixture;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.inmemory.InjectedFault;
 import org.tallyring.shardserver.history.HistoryException;
@@ -74,19 +73,6 @@ public abstract class RangeJournalsContractTest {
     return RANGES.incrementAndGet();
   }
 
-  public static <T> T get(CompletableFuture<T> future) {
-    try {
-      return future.get(30, TimeUnit.SECONDS);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof RuntimeException cause) {
-        throw cause;
-      }
-      throw new AssertionError(e);
-    } catch (InterruptedException | TimeoutException e) {
-      throw new AssertionError(e);
-    }
-  }
-
   public RangeJournal open(RangeJournals journals, int range, JournalReplay replay) {
     return get(journals.open(range, "shard-1", replay, loop));
   }
@@ -112,7 +98,7 @@ public abstract class RangeJournalsContractTest {
       entries.add(prefix + i);
       appends.add(journal.append(new StoredBytes(entries.get(i).getBytes(UTF_8))));
     }
-    appends.forEach(RangeJournalsContractTest::get);
+    appends.forEach(CoordinationFixture::get);
     return entries;
   }
 
@@ -265,7 +251,7 @@ public abstract class RangeJournalsContractTest {
       int number = i;
       noted.add(journal.append(new StoredBytes(new byte[50])).thenRun(() -> order.add(number)));
     }
-    noted.forEach(RangeJournalsContractTest::get);
+    noted.forEach(CoordinationFixture::get);
 
     assertThat(order).isSorted().hasSize(1000);
   }
@@ -585,7 +571,7 @@ public abstract class RangeJournalsContractTest {
     for (int i = 0; i < 64; i++) {
       appends.add(get(opens.get(i)).append(new StoredBytes(("range-" + i).getBytes(UTF_8))));
     }
-    appends.forEach(RangeJournalsContractTest::get);
+    appends.forEach(CoordinationFixture::get);
     for (int i = 0; i < 64; i += 9) {
       assertThat(reopened(ranges.get(i))).containsExactly("range-" + i);
     }

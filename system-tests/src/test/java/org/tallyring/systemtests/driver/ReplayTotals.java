@@ -27,9 +27,4 @@ public record ReplayTotals(long recorded, long duplicate, long rejected) {
         Long.parseLong(line.group(2)),
         Long.parseLong(line.group(3)));
   }
-
-  /** The number of increments that are known to count. */
-  public long settled() {
-    return recorded + duplicate;
-  }
 }

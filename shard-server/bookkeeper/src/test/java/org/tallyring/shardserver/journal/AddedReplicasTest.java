@@ -3,7 +3,7 @@ package org.tallyring.shardserver.journal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package org.tallyring.shardserver.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.append;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;

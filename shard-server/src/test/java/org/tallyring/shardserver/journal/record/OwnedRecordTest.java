@@ -2,17 +2,17 @@ package org.tallyring.shardserver.journal.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.CoordinationFixture;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.inmemory.InjectedFault;
 import org.tallyring.shardserver.journal.JournalLostException;
-import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 
 final class OwnedRecordTest {
 
@@ -67,7 +67,7 @@ final class OwnedRecordTest {
       long ledgerId = i;
       changes.add(record.change(range -> withGarbage(range, ledgerId)));
     }
-    changes.forEach(RangeJournalsContractTest::get);
+    changes.forEach(CoordinationFixture::get);
 
     assertThat(store.record(1).getGarbageLedgerIdsList()).hasSize(20).isSorted();
   }

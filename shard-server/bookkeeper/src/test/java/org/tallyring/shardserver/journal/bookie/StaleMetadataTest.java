@@ -2,9 +2,9 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.append;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package org.tallyring.shardserver.journal.ledger;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.journal.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.tallyring.shardserver.coordination.CoordinationFixture.get;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.append;
-import static org.tallyring.shardserver.journal.RangeJournalsContractTest.get;
 import static org.tallyring.shardserver.journal.RangeJournalsContractTest.newRange;
 
 import java.nio.file.Path;
@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.CoordinationFixture;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalLostException;
@@ -31,7 +32,6 @@ import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
-import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
@@ -306,7 +306,7 @@ final class SharedLedgersTest {
         appends.add(owners.get(i).append(new StoredBytes(entry.getBytes(UTF_8))));
         expected.get(i).add(entry);
       }
-      appends.forEach(RangeJournalsContractTest::get);
+      appends.forEach(CoordinationFixture::get);
     }
     for (int i = 0; i < ranges; i++) {
       assertThat(taken(processes.get(1), ids.get(i)))
