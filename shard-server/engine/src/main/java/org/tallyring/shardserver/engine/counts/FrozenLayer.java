@@ -2,7 +2,6 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
 
@@ -42,11 +41,6 @@ final class FrozenLayer implements Layer {
   @Override
   public long heapBytes() {
     return heapBytes;
-  }
-
-  @Override
-  public @Nullable LayerReference reference() {
-    return null;
   }
 
   @Override

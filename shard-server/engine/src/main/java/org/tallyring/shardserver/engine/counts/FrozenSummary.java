@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
@@ -86,11 +85,6 @@ final class FrozenSummary implements Layer {
   @Override
   public long heapBytes() {
     return summary.bytes();
-  }
-
-  @Override
-  public @Nullable LayerReference reference() {
-    return null;
   }
 
   @Override

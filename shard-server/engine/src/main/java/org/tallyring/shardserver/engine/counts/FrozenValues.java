@@ -2,7 +2,6 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
@@ -39,11 +38,6 @@ final class FrozenValues implements Layer {
   @Override
   public long heapBytes() {
     return cells.bytes();
-  }
-
-  @Override
-  public @Nullable LayerReference reference() {
-    return null;
   }
 
   @Override

@@ -63,7 +63,9 @@ public interface Layer {
   long heapBytes();
 
   /** Where the layer is stored; null if it is on the heap. */
-  @Nullable LayerReference reference();
+  default @Nullable LayerReference reference() {
+    return null;
+  }
 
   /** The blob that {@link #reference} names; null if it names a file, or nothing. */
   default @Nullable Blob blob() {
