@@ -1,5 +1,7 @@
 package org.tallyring.load;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import org.tallyring.proto.limit.Limits;
 
 /**
@@ -18,19 +20,13 @@ public record ReadPlan(int readers, double rate, int watchers, int k) {
 
   /** Checks the bounds. */
   public ReadPlan {
-    if (readers < 0 || readers > MAX_READERS) {
-      throw new IllegalArgumentException(
-          "readers: " + readers + " (expected: 0 to " + MAX_READERS + ")");
-    }
-    if (!(rate >= 0)) {
-      throw new IllegalArgumentException("read-rate: " + rate + " (expected: at least 0)");
-    }
-    if (watchers < 0 || watchers > MAX_WATCHERS) {
-      throw new IllegalArgumentException(
-          "watchers: " + watchers + " (expected: 0 to " + MAX_WATCHERS + ")");
-    }
-    if (k < 1 || k > MAX_K) {
-      throw new IllegalArgumentException("k: " + k + " (expected: 1 to " + MAX_K + ")");
-    }
+    checkArgument(
+        readers >= 0 && readers <= MAX_READERS,
+        "readers: " + readers + " (expected: 0 to " + MAX_READERS + ")");
+    checkArgument(rate >= 0, "read-rate: " + rate + " (expected: at least 0)");
+    checkArgument(
+        watchers >= 0 && watchers <= MAX_WATCHERS,
+        "watchers: " + watchers + " (expected: 0 to " + MAX_WATCHERS + ")");
+    checkArgument(k >= 1 && k <= MAX_K, "k: " + k + " (expected: 1 to " + MAX_K + ")");
   }
 }

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.controller;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import java.time.Duration;
 
 /**
@@ -17,16 +19,10 @@ public record ControllerSettings(Duration rejoinGrace, int expectedMembers, int 
   public static final int DEFAULT_MOVES_AT_ONCE = 8;
 
   public ControllerSettings {
-    if (rejoinGrace.isNegative()) {
-      throw new IllegalArgumentException(
-          "rejoinGrace: " + rejoinGrace + " (expected: 0 or longer)");
-    }
-    if (expectedMembers < 1) {
-      throw new IllegalArgumentException(
-          "expectedMembers: " + expectedMembers + " (expected: 1 or more)");
-    }
-    if (movesAtOnce < 1) {
-      throw new IllegalArgumentException("movesAtOnce: " + movesAtOnce + " (expected: 1 or more)");
-    }
+    checkArgument(
+        !rejoinGrace.isNegative(), "rejoinGrace: " + rejoinGrace + " (expected: 0 or longer)");
+    checkArgument(
+        expectedMembers >= 1, "expectedMembers: " + expectedMembers + " (expected: 1 or more)");
+    checkArgument(movesAtOnce >= 1, "movesAtOnce: " + movesAtOnce + " (expected: 1 or more)");
   }
 }

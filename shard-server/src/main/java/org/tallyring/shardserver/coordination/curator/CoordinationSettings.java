@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.coordination.curator;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.range.RangeTable;
 
@@ -28,18 +30,15 @@ public record CoordinationSettings(
   }
 
   public CoordinationSettings {
-    if (connectString.isBlank()) {
-      throw new IllegalArgumentException(
-          "connectString: \"" + connectString + "\" (expected: host:port,...)");
-    }
-    if (clusterName.isEmpty() || clusterName.indexOf('/') >= 0) {
-      throw new IllegalArgumentException(
-          "clusterName: \"" + clusterName + "\" (expected: a name without '/')");
-    }
-    if (sessionTimeoutMillis <= 0) {
-      throw new IllegalArgumentException(
-          "sessionTimeoutMillis: " + sessionTimeoutMillis + " (expected: more than 0)");
-    }
+    checkArgument(
+        !connectString.isBlank(),
+        "connectString: \"" + connectString + "\" (expected: host:port,...)");
+    checkArgument(
+        !clusterName.isEmpty() && !clusterName.contains("/"),
+        "clusterName: \"" + clusterName + "\" (expected: a name without '/')");
+    checkArgument(
+        sessionTimeoutMillis > 0,
+        "sessionTimeoutMillis: " + sessionTimeoutMillis + " (expected: more than 0)");
     new RangeTable(rangeCount);
   }
 }

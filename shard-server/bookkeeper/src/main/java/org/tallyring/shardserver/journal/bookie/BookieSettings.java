@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,17 +45,13 @@ public record BookieSettings(
   public static final String EMBEDDED_ID = "local";
 
   public BookieSettings {
-    if (!id.matches("[a-zA-Z0-9_.-]+")) {
-      throw new IllegalArgumentException(
-          "id: '" + id + "' (expected: letters, digits, '.', '_' and '-')");
-    }
-    if (zooKeeper.isEmpty()) {
-      throw new IllegalArgumentException("zooKeeper: '' (expected: host:port[,host:port...])");
-    }
-    if (zooKeeperSessionTimeout.toMillis() <= 0) {
-      throw new IllegalArgumentException(
-          "zooKeeperSessionTimeout: " + zooKeeperSessionTimeout + " (expected: positive)");
-    }
+    checkArgument(
+        id.matches("[a-zA-Z0-9_.-]+"),
+        "id: '" + id + "' (expected: letters, digits, '.', '_' and '-')");
+    checkArgument(!zooKeeper.isEmpty(), "zooKeeper: '' (expected: host:port[,host:port...])");
+    checkArgument(
+        zooKeeperSessionTimeout.toMillis() > 0,
+        "zooKeeperSessionTimeout: " + zooKeeperSessionTimeout + " (expected: positive)");
   }
 
   /**
