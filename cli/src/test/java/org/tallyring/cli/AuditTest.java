@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.JournalPosition;
@@ -27,13 +27,8 @@ final class AuditTest {
   /** 2012-07-04T07:15:00Z. */
   private static final long TIME = 1_341_386_100_000L;
 
-  private final FakeCluster cluster = FakeCluster.start();
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
   private final Shell shell = new Shell();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
 
   private Shell.Outcome run(String... arguments) {
     return shell.runOn(cluster, arguments);

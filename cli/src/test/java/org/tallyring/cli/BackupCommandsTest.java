@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,18 +17,13 @@ import org.tallyring.console.failure.ExitCode;
 /** Tests {@code backup}, {@code restore} and the backup directory. */
 final class BackupCommandsTest {
 
-  private final FakeSnapshots cluster = FakeSnapshots.start();
+  @AutoClose private final FakeSnapshots cluster = FakeSnapshots.start();
 
   @TempDir private Path directory;
 
   @BeforeEach
   void createNamespaces() {
     cluster.listNamespaces("default", "shop");
-  }
-
-  @AfterEach
-  void stop() {
-    cluster.close();
   }
 
   private Shell.Outcome run(Object... arguments) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
@@ -20,13 +20,8 @@ final class BenchTest {
       " --namespace load --metrics views,clicks --keys 50 --seconds 1 --warm-up 0 --rate 2000"
           + " --sampling 10 --fill --verify --output json --server ";
 
-  private final FakeCluster cluster = FakeCluster.start();
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
   private final Shell shell = new Shell();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
 
   private Shell.Outcome bench(String options) {
     return shell.run(("bench" + options + LOAD + cluster.address()).split(" "));

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,13 +24,8 @@ final class CommandsTest {
 
   @TempDir Path directory;
 
-  private final FakeCluster cluster = FakeCluster.start();
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
   private final Shell shell = new Shell();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
 
   @Test
   void ranksAndCountsRecordedIncrements() {

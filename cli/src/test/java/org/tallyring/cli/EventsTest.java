@@ -3,7 +3,7 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,13 +48,8 @@ final class EventsTest {
   private static final EventGap GAP =
       EventGap.newBuilder().setRangeId(3).setMissed(5).setMissedHits(1).build();
 
-  private final FakeCluster cluster = FakeCluster.start();
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
   private final Shell shell = new Shell();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
 
   private Shell.Outcome run(String... arguments) {
     return shell.runOn(cluster, arguments);

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.commons.io.file.PathUtils;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,16 +27,11 @@ final class IncrementalBackupTest {
   private static final Cluster OLD_B = new Cluster("", 2, 0, "delta 3");
 
   @TempDir private Path directory;
-  private FakeBackupSource source;
+  @AutoClose private FakeBackupSource source;
 
   @BeforeEach
   void start() throws IOException {
     source = new FakeBackupSource();
-  }
-
-  @AfterEach
-  void stop() {
-    source.close();
   }
 
   private Shell.Outcome run(String command) {

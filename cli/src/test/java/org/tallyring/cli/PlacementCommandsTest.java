@@ -3,7 +3,7 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Decision;
@@ -24,12 +24,7 @@ final class PlacementCommandsTest {
           .setReason(MoveReason.MOVE_REASON_OWNER_DRAINING)
           .build();
 
-  private final FakeCluster cluster = FakeCluster.start();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
 
   private Shell.Outcome run(String... arguments) {
     return new Shell().runOn(cluster, arguments);

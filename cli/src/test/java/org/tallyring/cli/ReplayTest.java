@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.client.Increment;
@@ -42,13 +42,8 @@ final class ReplayTest {
 
   @TempDir Path directory;
 
-  private final FakeCluster cluster = FakeCluster.start();
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
   private final Shell shell = new Shell();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
 
   @Test
   void importsAGzipFileAndCreatesMetricsOnDemand() throws IOException {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
@@ -16,14 +16,9 @@ import org.tallyring.console.failure.ExitCode;
 /** Tests the {@code snapshot} commands and their export file. */
 final class SnapshotCommandsTest {
 
-  private final FakeSnapshots cluster = FakeSnapshots.start();
+  @AutoClose private final FakeSnapshots cluster = FakeSnapshots.start();
 
   @TempDir private Path directory;
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
 
   private Shell.Outcome run(String... arguments) {
     List<String> all = new ArrayList<>(List.of("snapshot"));

@@ -17,19 +17,15 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 final class ShardChannelsTest {
 
+  @AutoClose
   private final ShardChannels channels = new ShardChannels(InProcessChannelBuilder::forName);
-
-  @AfterEach
-  void close() {
-    channels.close();
-  }
 
   @Test
   void reusesOneChannelPerAddress() {

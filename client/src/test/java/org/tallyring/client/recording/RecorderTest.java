@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.RecordTotals;
@@ -27,12 +27,8 @@ final class RecorderTest {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final long MAX_BYTES = 64 << 10;
 
+  @AutoClose
   private final RecorderHarness harness = new RecorderHarness(1, 2, DEADLINE, MAX_BYTES, 7);
-
-  @AfterEach
-  void close() {
-    harness.close();
-  }
 
   @Test
   void rowsWithAndWithoutATimeDoNotShareABatchAndKeepTheirOrder() {

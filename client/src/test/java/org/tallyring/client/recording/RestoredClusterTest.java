@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,17 +20,12 @@ import org.tallyring.proto.v1.Topology;
 /** Tests a recorder whose cluster is replaced at the same addresses. */
 final class RestoredClusterTest {
 
-  private final RecorderHarness harness = new RecorderHarness(2, 1);
+  @AutoClose private final RecorderHarness harness = new RecorderHarness(2, 1);
   private final SourceSection part = new SourceSection("log", "0", new long[] {-1, -1}, 1);
 
   RestoredClusterTest() {
     harness.cluster.move(0, 0);
     harness.cluster.move(1, 0);
-  }
-
-  @AfterEach
-  void close() {
-    harness.close();
   }
 
   @ParameterizedTest

@@ -12,7 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +31,7 @@ final class MetricsServerTest {
   private volatile boolean ready = true;
 
   @SuppressWarnings("NullAway.Init")
+  @AutoClose
   private MetricsServer server;
 
   @BeforeEach
@@ -38,11 +39,6 @@ final class MetricsServerTest {
     server =
         MetricsServer.start(
             "127.0.0.1", 0, registry, () -> health, () -> ready, ServerSecurity.NONE);
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
   }
 
   private HttpResponse<String> send(String method, String path)

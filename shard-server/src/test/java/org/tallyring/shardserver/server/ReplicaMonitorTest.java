@@ -8,7 +8,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.Bookie;
@@ -29,6 +29,7 @@ final class ReplicaMonitorTest {
   private long bookieChanges;
   private long nanos;
 
+  @AutoClose
   private final ReplicaMonitor monitor =
       new ReplicaMonitor(new FakeBookies(), 2, () -> controller, 1_000, () -> nanos);
 
@@ -61,11 +62,6 @@ final class ReplicaMonitorTest {
       nanos += countDuration.toNanos();
       return stored;
     }
-  }
-
-  @AfterEach
-  void close() {
-    monitor.close();
   }
 
   /** Changes the stored data, and returns the number of seconds until the monitor reports it. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class DiskProbeTest {
@@ -12,12 +12,7 @@ final class DiskProbeTest {
   private long nanos;
   private long syncMillis;
   private Optional<String> duringSync = Optional.empty();
-  private final DiskProbe probe = new DiskProbe(this::sync, () -> nanos);
-
-  @AfterEach
-  void close() {
-    probe.close();
-  }
+  @AutoClose private final DiskProbe probe = new DiskProbe(this::sync, () -> nanos);
 
   private void sync() {
     nanos += TimeUnit.MILLISECONDS.toNanos(syncMillis);
