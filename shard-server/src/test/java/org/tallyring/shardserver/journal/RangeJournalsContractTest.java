@@ -444,6 +444,8 @@ public abstract class RangeJournalsContractTest {
       RangeJournals from = i % 2 == 0 ? journals() : othersJournals();
       opens.add(from.open(range, "shard-" + i, new RecordingReplay(), Runnable::run));
     }
+    // Otherwise an append could succeed before a later open has claimed the range.
+    opens.forEach(open -> get(open.handle((journal, failure) -> true)));
     int owners = 0;
     for (CompletableFuture<RangeJournal> open : opens) {
       try {
