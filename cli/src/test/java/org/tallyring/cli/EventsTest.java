@@ -3,7 +3,7 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,20 +48,11 @@ final class EventsTest {
   private static final EventGap GAP =
       EventGap.newBuilder().setRangeId(3).setMissed(5).setMissedHits(1).build();
 
-  private final FakeCluster cluster = FakeCluster.start();
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
   private final Shell shell = new Shell();
 
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
-
   private Shell.Outcome run(String... arguments) {
-    String[] all = new String[arguments.length + 2];
-    System.arraycopy(arguments, 0, all, 0, arguments.length);
-    all[arguments.length] = "--server";
-    all[arguments.length + 1] = cluster.address();
-    return shell.run(all);
+    return shell.runOn(cluster, arguments);
   }
 
   @Test

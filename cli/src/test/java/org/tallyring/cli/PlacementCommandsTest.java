@@ -3,9 +3,7 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
-import java.util.ArrayList;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Decision;
@@ -26,17 +24,10 @@ final class PlacementCommandsTest {
           .setReason(MoveReason.MOVE_REASON_OWNER_DRAINING)
           .build();
 
-  private final FakeCluster cluster = FakeCluster.start();
-
-  @AfterEach
-  void stop() {
-    cluster.close();
-  }
+  @AutoClose private final FakeCluster cluster = FakeCluster.start();
 
   private Shell.Outcome run(String... arguments) {
-    List<String> all = new ArrayList<>(List.of(arguments));
-    all.addAll(List.of("--server", cluster.address()));
-    return new Shell().run(all.toArray(String[]::new));
+    return new Shell().runOn(cluster, arguments);
   }
 
   @Test

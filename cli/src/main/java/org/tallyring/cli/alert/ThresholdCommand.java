@@ -10,12 +10,10 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.cli.output.Console;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
-import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import picocli.CommandLine;
@@ -77,20 +75,13 @@ public final class ThresholdCommand {
           RuleFields.parse(fields).setName(NameArguments.checked("name", name));
       checkBeforeConnecting();
       String namespaceName = namespace.name();
-      try (ServerConnection connection = server.connection()) {
-        rule.setMetric(metric.name(connection, namespaceName));
-        GetNamespaceRequest lookup =
-            GetNamespaceRequest.newBuilder().setName(namespaceName).build();
-        int scale =
-            Namespaces.scale(
-                connection.admin(stub -> stub.getNamespace(lookup)).getNamespace(),
-                rule.getMetric());
-        RuleFields.parseCounts(fields, rule, scale);
-        SetThresholdRequest request =
-            SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
-        RuleListing.print(
-            console, output, connection.admin(stub -> stub.setThreshold(request)).getNamespace());
-      }
+      rule.setMetric(metric.name(connection(), namespaceName));
+      int scale = Namespaces.scale(connection().namespace(namespaceName), rule.getMetric());
+      RuleFields.parseCounts(fields, rule, scale);
+      SetThresholdRequest request =
+          SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
+      RuleListing.print(
+          console, output, callAdmin(stub -> stub.setThreshold(request)).getNamespace());
     }
 
     private void checkBeforeConnecting() {
@@ -124,10 +115,8 @@ public final class ThresholdCommand {
 
     @Override
     public void run() {
-      GetNamespaceRequest request =
-          GetNamespaceRequest.newBuilder().setName(namespace.name()).build();
-      RuleListing.print(
-          console, output, callAdmin(stub -> stub.getNamespace(request)).getNamespace());
+      String name = namespace.name();
+      RuleListing.print(console, output, connection().namespace(name));
     }
   }
 

@@ -1,5 +1,8 @@
 package org.tallyring.connection;
 
+import static com.google.common.collect.Comparators.max;
+import static com.google.common.collect.Comparators.min;
+
 import com.google.common.base.Throwables;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
@@ -27,6 +30,11 @@ import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /**
  * A blocking connection to one server, usually an aggregator. Thread-safe.
@@ -141,6 +149,20 @@ public final class ServerConnection implements AutoCloseable {
     return call(AdminServiceGrpc.newBlockingStub(channel), rpc);
   }
 
+  /** Reads the topology through {@link #call}. */
+  public Topology topology() {
+    return call(
+            TopologyServiceGrpc.newBlockingStub(channel),
+            stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
+        .getTopology();
+  }
+
+  /** Reads the definition of a namespace through {@link #call}. */
+  public NamespaceDefinition namespace(String name) {
+    GetNamespaceRequest request = GetNamespaceRequest.newBuilder().setName(name).build();
+    return admin(stub -> stub.getNamespace(request)).getNamespace();
+  }
+
   /**
    * Makes an idempotent call, and retries it until it succeeds or the time is up.
    *
@@ -156,8 +178,8 @@ public final class ServerConnection implements AutoCloseable {
       Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
       ConnectorException failure;
       try {
-        awaitConnected(shorter(longer(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
-        return rpc.apply(withDeadline(stub, shorter(remaining, timeouts.answer())));
+        awaitConnected(min(max(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
+        return rpc.apply(withDeadline(stub, min(max(remaining, Duration.ZERO), timeouts.answer())));
       } catch (StatusRuntimeException e) {
         failure = ErrorAdvice.of(server, e);
         if (!ErrorAdvice.isRetryable(e)) {
@@ -242,15 +264,6 @@ public final class ServerConnection implements AutoCloseable {
   public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
     awaitConnected(timeouts.connection());
     return new Exchange<>(server, rpc);
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    Duration shorter = one.compareTo(other) < 0 ? one : other;
-    return shorter.isNegative() ? Duration.ZERO : shorter;
-  }
-
-  private static Duration longer(Duration one, Duration other) {
-    return one.compareTo(other) > 0 ? one : other;
   }
 
   private static <S extends AbstractBlockingStub<S>> S withDeadline(S stub, Duration limit) {

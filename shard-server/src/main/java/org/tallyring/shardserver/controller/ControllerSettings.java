@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.controller;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import java.time.Duration;
 
 /**
@@ -13,23 +15,14 @@ import java.time.Duration;
  */
 public record ControllerSettings(Duration rejoinGrace, int expectedMembers, int movesAtOnce) {
 
-  /** Longer than a shard takes to start when a whole cluster is started at once. */
-  public static final Duration DEFAULT_REJOIN_GRACE = Duration.ofSeconds(3);
-
   /** High enough to drain a shard in seconds, and low enough to barely affect the other shards. */
   public static final int DEFAULT_MOVES_AT_ONCE = 8;
 
   public ControllerSettings {
-    if (rejoinGrace.isNegative()) {
-      throw new IllegalArgumentException(
-          "rejoinGrace: " + rejoinGrace + " (expected: 0 or longer)");
-    }
-    if (expectedMembers < 1) {
-      throw new IllegalArgumentException(
-          "expectedMembers: " + expectedMembers + " (expected: 1 or more)");
-    }
-    if (movesAtOnce < 1) {
-      throw new IllegalArgumentException("movesAtOnce: " + movesAtOnce + " (expected: 1 or more)");
-    }
+    checkArgument(
+        !rejoinGrace.isNegative(), "rejoinGrace: " + rejoinGrace + " (expected: 0 or longer)");
+    checkArgument(
+        expectedMembers >= 1, "expectedMembers: " + expectedMembers + " (expected: 1 or more)");
+    checkArgument(movesAtOnce >= 1, "movesAtOnce: " + movesAtOnce + " (expected: 1 or more)");
   }
 }

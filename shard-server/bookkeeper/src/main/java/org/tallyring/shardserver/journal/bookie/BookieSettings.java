@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,51 +45,19 @@ public record BookieSettings(
   public static final String EMBEDDED_ID = "local";
 
   public BookieSettings {
-    if (!id.matches("[a-zA-Z0-9_.-]+")) {
-      throw new IllegalArgumentException(
-          "id: '" + id + "' (expected: letters, digits, '.', '_' and '-')");
-    }
-    if (zooKeeper.isEmpty()) {
-      throw new IllegalArgumentException("zooKeeper: '' (expected: host:port[,host:port...])");
-    }
-    if (zooKeeperSessionTimeout.toMillis() <= 0) {
-      throw new IllegalArgumentException(
-          "zooKeeperSessionTimeout: " + zooKeeperSessionTimeout + " (expected: positive)");
-    }
-  }
-
-  /** Settings for a bookie that advertises its bind address, and has the automatic reserve. */
-  public BookieSettings(
-      String id,
-      Path directory,
-      String zooKeeper,
-      Duration zooKeeperSessionTimeout,
-      Optional<InetSocketAddress> listen,
-      boolean autoRecovery,
-      boolean replaceStaleRegistration,
-      String zone) {
-    this(
-        id,
-        directory,
-        zooKeeper,
-        zooKeeperSessionTimeout,
-        listen,
-        listen.map(InetSocketAddress::getHostString).orElse("127.0.0.1"),
-        autoRecovery,
-        replaceStaleRegistration,
-        zone,
-        DiskSpace.AUTOMATIC_RESERVE);
+    checkArgument(
+        id.matches("[a-zA-Z0-9_.-]+"),
+        "id: '" + id + "' (expected: letters, digits, '.', '_' and '-')");
+    checkArgument(!zooKeeper.isEmpty(), "zooKeeper: '' (expected: host:port[,host:port...])");
+    checkArgument(
+        zooKeeperSessionTimeout.toMillis() > 0,
+        "zooKeeperSessionTimeout: " + zooKeeperSessionTimeout + " (expected: positive)");
   }
 
   /**
    * Settings for a single machine's only bookie: no port, a short session, and stale registrations
    * replaced.
    */
-  public static BookieSettings embedded(Path directory, String zooKeeper) {
-    return embedded(directory, zooKeeper, DiskSpace.AUTOMATIC_RESERVE);
-  }
-
-  /** The same with a reserve. */
   public static BookieSettings embedded(Path directory, String zooKeeper, long reserveBytes) {
     return new BookieSettings(
         EMBEDDED_ID,

@@ -96,13 +96,13 @@ public final class BookKeeperJournals implements RangeJournals {
     this.history =
         new LedgerHistory(settings, (ZonePlacement) client.placement(), disks::largestReserve);
     this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
-    this.sharedLedgerReader = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
+    this.sharedLedgerReader = new SharedLedgerReader(ledgers);
   }
 
   private BookKeeperJournals start() {
     bookies.start().join();
     disks.start();
-    long interval = settings.appendTimeout().toMillis();
+    long interval = JournalSettings.APPEND_TIMEOUT.toMillis();
     watch.scheduleWithFixedDelay(this::checkForStalls, interval, interval, TimeUnit.MILLISECONDS);
     return this;
   }
@@ -259,8 +259,7 @@ public final class BookKeeperJournals implements RangeJournals {
         rangeId,
         owner,
         executor,
-        new JournalRecovery(
-            ledgers, settings.replayChunkBytes(), rangeId, replay, executor, replays),
+        new JournalRecovery(ledgers, rangeId, replay, executor, replays),
         store,
         ledgers,
         bookies,
@@ -298,9 +297,7 @@ public final class BookKeeperJournals implements RangeJournals {
   public CompletableFuture<StoredJournal> stored(int rangeId) {
     return store
         .read(rangeId)
-        .thenApply(
-            stored ->
-                new StoredLedgers(ledgers, settings.replayChunkBytes(), rangeId, stored.value()));
+        .thenApply(stored -> new StoredLedgers(ledgers, rangeId, stored.value()));
   }
 
   @Override
@@ -316,7 +313,7 @@ public final class BookKeeperJournals implements RangeJournals {
 
   /** Where named snapshots are stored, on the same bookies. */
   public SnapshotArchive archive() {
-    return new BookKeeperArchive(ledgers, bookies, disks, settings.replayChunkBytes());
+    return new BookKeeperArchive(ledgers, bookies, disks);
   }
 
   /** Registers the metrics of appends, bookies and history files. */

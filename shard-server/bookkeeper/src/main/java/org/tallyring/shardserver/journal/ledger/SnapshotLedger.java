@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import com.google.common.base.Throwables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -55,11 +56,10 @@ final class SnapshotLedger {
 
   /** Reads a snapshot; fails with {@link DamagedSnapshotException} if it is corrupt. */
   static CompletableFuture<List<byte[]>> read(
-      ReadHandle ledger, SnapshotReference reference, int chunkBytes, Executor executor) {
+      ReadHandle ledger, SnapshotReference reference, Executor executor) {
     List<byte[]> entries = new ArrayList<>();
     return ChunkedReader.read(
             List.of(new ChunkedReader.Stretch(0, ledger, 0, ledger.getLastAddConfirmed())),
-            chunkBytes,
             executor,
             (position, entry) -> entries.add(entry))
         .thenApply(read -> checked(entries, reference));
@@ -79,12 +79,9 @@ final class SnapshotLedger {
 
   /** Whether a read failure is permanent. */
   static boolean isLost(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof DamagedSnapshotException) {
-        return true;
-      }
-    }
-    return Ledgers.isGone(failure);
+    return Throwables.getCausalChain(failure).stream()
+            .anyMatch(DamagedSnapshotException.class::isInstance)
+        || Ledgers.isGone(failure);
   }
 
   static DamagedSnapshotException damaged(SnapshotReference reference, String what) {
