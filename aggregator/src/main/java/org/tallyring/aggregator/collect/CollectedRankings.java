@@ -36,10 +36,10 @@ import org.tallyring.topology.window.WindowKey;
  * The same holds around a restore, which gives a namespace a new uid that already has counts.
  *
  * Eviction. A shard sends only changed rankings, and never reports that a window was closed or a
- * namespace deleted. Instead, each range is fetched in full once per REFRESH_PERIOD, which replaces
- * its entry. Until then the leftovers are not read, because they belong to past windows, unused
- * namespace uids or rankings that are not covered. A changed definition can remove an open window,
- * so the shard then sends the range in full.
+ * namespace deleted. Instead, a range is fetched in full REFRESH_PERIOD after its version changed,
+ * which replaces its entry. Until then the leftovers are not read, because they belong to past
+ * windows, unused namespace uids or rankings that are not covered. A changed definition can remove
+ * an open window, so the shard then sends the range in full.
  *
  * Threading. Writers synchronize on this object. Readers take no lock, because each range's entry
  * is immutable.
@@ -51,7 +51,7 @@ public final class CollectedRankings {
   /** How long a publication is used without confirmation from its owner: 16 missed collections. */
   static final Duration MAX_AGE = Duration.ofSeconds(4);
 
-  /** How often a range is fetched in full. */
+  /** How often a range that changes is fetched in full. */
   static final Duration REFRESH_PERIOD = Duration.ofSeconds(60);
 
   /** Limits the full refreshes per shard and collection, to spread their cost. */

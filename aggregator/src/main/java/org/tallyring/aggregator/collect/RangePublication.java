@@ -24,7 +24,7 @@ import org.tallyring.topology.window.WindowKey;
  * @param publishedAtMillis the publication time, in epoch milliseconds
  * @param confirmedAtNanos when the owner last confirmed this as its latest publication, on the
  *     local monotonic clock
- * @param completeAtNanos when the owner last sent a full publication rather than a delta
+ * @param completeAtNanos when this was last known to equal a full publication, without leftovers
  * @param rankings the rankings of the open windows
  * @param nothing the empty part returned for a window without counts
  * @param lateCorrections the number of corrections to final windows, by metric
@@ -66,12 +66,14 @@ record RangePublication(
 
   /** Returns a copy with a delta from the same owner applied. */
   RangePublication changed(CollectedRange collected, Predicate<RankingKey> covered, long nowNanos) {
+    boolean complete =
+        completeAtNanos == confirmedAtNanos && version.equals(collected.getVersion());
     return new RangePublication(
         shardId,
         collected.getVersion(),
         collected.getPublishedAtMillis(),
         nowNanos,
-        completeAtNanos,
+        complete ? nowNanos : completeAtNanos,
         with(rankings, collected),
         nothing,
         corrections(collected),

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -190,16 +191,28 @@ final class CollectorTest {
   }
 
   @Test
-  void refreshesEveryRangeInFullPeriodically() {
+  void refreshesOnlyAChangedRangeInFullAndOnlyOnce() {
     collector.start();
-    loop.advance(CollectedRankings.REFRESH_PERIOD.plus(Collector.PERIOD));
+    loop.advance(Collector.PERIOD);
+    shards.count(ALL, "key-19", 1);
+    loop.advance(CollectedRankings.REFRESH_PERIOD.multipliedBy(3));
 
-    long fullRefreshes =
-        shards.collections("shard-1").stream()
-            .filter(request -> request.getKnownCount() == 0)
-            .count();
-    assertThat(fullRefreshes).isEqualTo(2);
+    assertThat(
+            Stream.of("shard-1", "shard-2").flatMap(id -> shards.collections(id).stream().skip(1)))
+        .filteredOn(request -> request.getKnownCount() < 2)
+        .extracting(CollectTopKRequest::getKnownCount)
+        .containsExactly(1);
     assertThat(top(1)).containsExactly("key-0=100");
+  }
+
+  @Test
+  void anIdleClusterCausesNoMerges() {
+    collector.start();
+    MergedTopK merged = rankings.read(ALL).topK();
+
+    loop.advance(CollectedRankings.REFRESH_PERIOD.multipliedBy(3));
+
+    assertThat(rankings.read(ALL).topK()).isSameAs(merged);
   }
 
   @Test
