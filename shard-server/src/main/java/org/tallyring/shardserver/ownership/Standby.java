@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
 import com.google.common.collect.Sets;
-import com.google.common.primitives.Longs;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +33,6 @@ final class Standby {
   static final long BYTES_PER_POLL = 64 << 10;
 
   static final long MIN_POLL_MILLIS = 5_000;
-  static final long MAX_POLL_MILLIS = 160_000;
 
   /** A following range, and the newest snapshot that restoring would not improve on. */
   private record State(RangeHandle range, SnapshotReference base) {}
@@ -52,7 +50,7 @@ final class Standby {
   private long filtersFailedAtMillis = Elapsed.LONG_AGO;
   private long failedAtMillis = Elapsed.LONG_AGO;
   private long readAtMillis;
-  private long pollMillis;
+  private long pollMillis = Long.MAX_VALUE;
 
   Standby(int rangeId, HistoryStore history) {
     this.rangeId = rangeId;
@@ -138,19 +136,17 @@ final class Standby {
       ready = loading;
       loading = null;
       readAtMillis = nowMillis;
-      pollMillis = Math.max(pollMillis, MIN_POLL_MILLIS);
     }
   }
 
-  /**
-   * The range to poll, if that is due. After a snapshot it is, or its segments could be deleted.
-   */
-  @Nullable RangeHandle dueForPoll(long nowMillis) {
-    return ready != null
-            && (Elapsed.atLeast(pollMillis, readAtMillis, nowMillis)
-                || (!ready.base.equals(snapshot()) && leadsTo(ready.base, snapshot())))
-        ? ready.range
-        : null;
+  @Nullable RangeHandle readyRange() {
+    return ready == null ? null : ready.range;
+  }
+
+  /** Whether a poll is due. After a snapshot it is, or its segments could be deleted. */
+  boolean isDue(long nowMillis) {
+    return Elapsed.atLeast(pollMillis, readAtMillis, nowMillis)
+        || (ready != null && !ready.base.equals(snapshot()) && leadsTo(ready.base, snapshot()));
   }
 
   /** Schedules the next poll, after one that began when {@code passed} was the newest snapshot. */
@@ -159,10 +155,14 @@ final class Standby {
       ready = new State(ready.range, passed);
     }
     long elapsed = startedAtMillis - readAtMillis;
-    long spaced = bytes == 0 ? Long.MAX_VALUE : elapsed * BYTES_PER_POLL / bytes;
     pollMillis =
-        Longs.constrainToRange(spaced, MIN_POLL_MILLIS, Math.min(2 * pollMillis, MAX_POLL_MILLIS));
+        bytes == 0 ? Long.MAX_VALUE : Math.max(MIN_POLL_MILLIS, elapsed * BYTES_PER_POLL / bytes);
     readAtMillis = startedAtMillis;
+  }
+
+  /** Makes the next poll due, whatever the last known rate. */
+  void pollSoon() {
+    pollMillis = 0;
   }
 
   /** Gives the ready state away, and abandons a load. */

@@ -89,6 +89,9 @@ final class Standbys {
   /** Whether a placement, a read or the pause after it is in progress. */
   private boolean busy;
 
+  /** Each round polls one range that is not due, so quiet ranges cost the same in any number. */
+  private boolean maySample;
+
   /**
    * Starts without standbys; {@link #reconcile} loads them.
    *
@@ -145,6 +148,7 @@ final class Standbys {
     if (!environment.memory().takesIncrements()) {
       wanted.values().forEach(standby -> standby.backOff(clock.millis()));
     }
+    maySample = true;
     proceed();
   }
 
@@ -309,17 +313,25 @@ final class Standbys {
   /** Starts replaying the new entries, and returns false if that is not due. */
   private boolean poll(Standby standby) {
     long now = clock.millis();
-    RangeHandle range = standby.dueForPoll(now);
-    if (range == null) {
+    boolean sample = !standby.isDue(now);
+    RangeHandle range = standby.readyRange();
+    if (range == null || (sample && !maySample)) {
       return false;
     }
+    maySample &= !sample;
     SnapshotReference passed = standby.snapshot();
     moveToEnd(standby);
     run(
         standby,
         range.term()::poll,
         () -> workMillis(range),
-        bytes -> standby.polled(passed, bytes, now),
+        bytes -> {
+          if (sample && bytes >= 2 * Standby.BYTES_PER_POLL) {
+            // Hashing spreads the keys, so the other ranges have probably become busy too.
+            wanted.values().forEach(Standby::pollSoon);
+          }
+          standby.polled(passed, bytes, now);
+        },
         () -> fail(standby, range));
     return true;
   }

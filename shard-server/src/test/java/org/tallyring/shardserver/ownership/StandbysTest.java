@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
+import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
@@ -21,6 +22,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -55,6 +58,7 @@ final class StandbysTest {
 
   private static final String OWNER = "shard-1";
   private static final String STANDBY = "shard-2";
+  private static final int RANGES = 32;
   private static final long HEAP = 1L << 30;
   private static final int CHUNK_BYTES = 1 << 20;
 
@@ -318,7 +322,7 @@ final class StandbysTest {
   }
 
   @Test
-  void tailsTheJournalAndPollsRarelyWhileItIsIdle() throws InterruptedException {
+  void tailsTheJournal() throws InterruptedException {
     reconcile();
     int replayed = journals.replayed;
     write(0, 1);
@@ -326,17 +330,31 @@ final class StandbysTest {
     assertThat(journals.replayed).isGreaterThan(replayed);
     assertThat(journals.loads).isOne();
     assertThat(memory.standbyBytes()).as("measured without a snapshot").isPositive();
+  }
 
-    pass(2 * Standby.MAX_POLL_MILLIS);
-    int polls = journals.polls;
-    pass(3 * Standby.MAX_POLL_MILLIS);
-    assertThat(journals.polls - polls).isEqualTo(3);
+  @ParameterizedTest
+  @ValueSource(ints = {16, 128})
+  void anIdleShardPollsOneRangePerRoundAndAllAfterABurst(int ranges) throws InterruptedException {
+    reopen(Long.MAX_VALUE, 1 << 30);
+    standBy(ranges);
+
+    journals.polls = 0;
+    pass(20 * Standby.MIN_POLL_MILLIS);
+    assertThat(journals.polls).isEqualTo(20);
+
+    for (long bytes = 0; bytes < 2 * Standby.BYTES_PER_POLL; bytes += 500) {
+      harness.submit(owner, 0, RangeHarness.batch(0, "k".repeat(500)));
+    }
+    harness.settle();
+    journals.polls = 0;
+    pass(2 * Standby.MIN_POLL_MILLIS);
+    assertThat(journals.polls).isGreaterThanOrEqualTo(ranges);
   }
 
   @Test
   void pollsFollowTheTraffic() throws InterruptedException {
     reopen(Long.MAX_VALUE, 1 << 30);
-    reconcile();
+    standBy(RANGES);
     pollsUnderLoad(32);
     int busy = pollsUnderLoad(32);
     pollsUnderLoad(8);
@@ -346,7 +364,7 @@ final class StandbysTest {
     assertThat(busy).isBetween(12, 20);
   }
 
-  /** Writes a number of long keys every 5 s, 64 times. */
+  /** Writes a number of long keys every 5 s, 64 times, and returns the polls per range. */
   private int pollsUnderLoad(int keys) throws InterruptedException {
     int before = journals.polls;
     for (int step = 0; step < 64; step++) {
@@ -356,7 +374,22 @@ final class StandbysTest {
       harness.settle();
       pass(Standby.MIN_POLL_MILLIS);
     }
-    return journals.polls - before;
+    return (journals.polls - before) / RANGES;
+  }
+
+  /** Loads standbys, which all follow the harness's only range. */
+  private void standBy(int ranges) throws InterruptedException {
+    standbys.reconcile(
+        ClusterView.of(
+            ClusterConfig.newBuilder().setRangeCount(ranges).build(),
+            new TreeMap<>(view(OWNER, STANDBY).members()),
+            List.of(),
+            new Versioned<>(
+                0, AssignmentTarget.newBuilder().addAllOwners(nCopies(ranges, OWNER)).build()),
+            nCopies(ranges, record()),
+            new TreeMap<>()));
+    settle();
+    assertThat(gauge("ready")).isEqualTo(ranges);
   }
 
   private void reopen(long snapshotBytes, long headBytes) {
