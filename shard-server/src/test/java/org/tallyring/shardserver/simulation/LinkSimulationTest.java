@@ -163,7 +163,11 @@ final class LinkSimulationTest {
 
     void abandonHandOff() {
       SimulatedShard target = cluster.addShard();
-      timeline.runUntil(() -> !areAllRangesHeld(), ofSeconds(10), () -> "no hand-off has begun");
+      // A hand-off takes a few milliseconds, so a poll would miss it.
+      long deadline = timeline.nanos() + ofSeconds(10).toNanos();
+      while (areAllRangesHeld()) {
+        assertThat(timeline.step(deadline)).as("a hand-off begins").isTrue();
+      }
       cut(target.process, cluster.zooKeeper.port.process, FAULT);
 
       timeline.runUntil(this::areAllRangesHeld, ofMillis(3_500), () -> "a range is not served");
