@@ -38,11 +38,17 @@ public interface Coordination extends AutoCloseable {
   /** Checks whether each configured server is in a quorum. Needs no session, and never fails. */
   CompletableFuture<Map<String, Boolean>> probeServers();
 
+  /** The epochs of all ranges, as of one moment or later. */
+  interface Epochs {
+    /** Completes at once, unless the range's record has changed since the last call. */
+    CompletableFuture<Long> of(int rangeId);
+  }
+
   /**
-   * Reads a range's epoch linearizably: the result reflects every claim that completed before this
-   * call, even if this process is connected to a partitioned server.
+   * Reads the epochs linearizably: they reflect every claim that completed before this call, even
+   * if this process is connected to a partitioned server.
    */
-  CompletableFuture<Long> currentEpoch(int rangeId);
+  CompletableFuture<Epochs> currentEpochs();
 
   /** Calls the listener on the coordination thread at each later change of the session state. */
   void listenToSession(Consumer<SessionState> listener);

@@ -72,7 +72,7 @@ public abstract class CoordinationContractTest extends CoordinationFixture {
       RangeRecord claimed = RangeRecord.newBuilder().setEpoch(epoch).build();
       version = get(claims.compareAndSet(0, version, claimed)).version();
 
-      assertThat(get(reader.currentEpoch(0))).isEqualTo(epoch);
+      assertThat(get(get(reader.currentEpochs()).of(0))).isEqualTo(epoch);
     }
   }
 

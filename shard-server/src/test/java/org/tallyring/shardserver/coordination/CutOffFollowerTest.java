@@ -30,6 +30,10 @@ final class CutOffFollowerTest {
         new CoordinationSettings(server, "cut", sessionTimeoutMillis, CoordinationFixture.RANGES));
   }
 
+  private static CompletableFuture<Long> epochOf(Coordination reader) {
+    return reader.currentEpochs().thenCompose(epochs -> epochs.of(0));
+  }
+
   /** Tries to create a namespace, tolerating that such short sessions expire on a busy machine. */
   private static boolean tryCreate(NamespaceStore namespaces, NamespaceDefinition namespace) {
     try {
@@ -56,14 +60,14 @@ final class CutOffFollowerTest {
             observer
                 .ranges()
                 .compareAndSet(0, Versioned.ABSENT, RangeRecord.newBuilder().setEpoch(1).build()));
-        until(() -> reader.currentEpoch(0).exceptionally(failure -> 0L).join() == 1);
+        until(() -> epochOf(reader).exceptionally(failure -> 0L).join() == 1);
 
         ensemble.cutOff(follower);
         NamespaceDefinition shop =
             NamespaceDefinition.newBuilder().setName("shop").setUid(7).build();
         until(() -> tryCreate(observer.namespaces(), shop));
         CompletableFuture<Versioned<NamespaceDefinition>> read = reader.namespaces().read("shop");
-        CompletableFuture<Long> epoch = reader.currentEpoch(0);
+        CompletableFuture<Long> epoch = epochOf(reader);
 
         until(() -> !members(observer).contains("shard-1"));
         assertThat(read).as("the follower does not know").isNotCompleted();

@@ -1,12 +1,16 @@
 package org.tallyring.shardserver.coordination;
 
+import static java.util.stream.Collectors.joining;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.atomic.LongAdder;
 import org.apache.curator.test.InstanceSpec;
+import org.apache.zookeeper.server.ServerMetrics;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
@@ -14,7 +18,7 @@ import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 /** An in-process ensemble of three ZooKeeper servers, in which a follower can be partitioned. */
 final class LocalEnsemble implements AutoCloseable {
 
-  /** The servers cap session timeouts at this. */
+  /** By default, the servers cap session timeouts at this. */
   static final int MAX_SESSION_MILLIS = 2_000;
 
   private static final int SERVERS = 3;
@@ -30,7 +34,7 @@ final class LocalEnsemble implements AutoCloseable {
     final int clientPort;
     final List<SilencedLink> links = new ArrayList<>();
 
-    Server(Path directory, int id, List<Ports> ports) throws Exception {
+    Server(Path directory, int id, List<Ports> ports, int maxSessionMillis) throws Exception {
       clientPort = ports.get(id).client();
       Path data = Files.createDirectories(directory.resolve("server-" + id));
       Files.writeString(data.resolve("myid"), Integer.toString(id));
@@ -41,7 +45,7 @@ final class LocalEnsemble implements AutoCloseable {
       settings.setProperty("tickTime", Integer.toString(TICK_MILLIS));
       settings.setProperty("initLimit", Integer.toString(SYNC_LIMIT_TICKS));
       settings.setProperty("syncLimit", Integer.toString(SYNC_LIMIT_TICKS));
-      settings.setProperty("maxSessionTimeout", Integer.toString(MAX_SESSION_MILLIS));
+      settings.setProperty("maxSessionTimeout", Integer.toString(maxSessionMillis));
       settings.setProperty("admin.enableServer", "false");
       // A busy disk must not delay responses beyond the session timeout.
       settings.setProperty("forceSync", "no");
@@ -70,6 +74,10 @@ final class LocalEnsemble implements AutoCloseable {
       }
     }
 
+    long lastZxid() {
+      return quorumPeer.getActiveServer().getZxid();
+    }
+
     boolean is(QuorumPeer.ServerState state) {
       QuorumPeer peer = quorumPeer;
       return peer != null && peer.getPeerState() == state;
@@ -85,6 +93,10 @@ final class LocalEnsemble implements AutoCloseable {
   private final List<Server> servers = new ArrayList<>();
 
   LocalEnsemble(Path directory) throws Exception {
+    this(directory, MAX_SESSION_MILLIS);
+  }
+
+  LocalEnsemble(Path directory, int maxSessionMillis) throws Exception {
     List<Ports> ports = new ArrayList<>();
     for (int i = 0; i < SERVERS; i++) {
       ports.add(
@@ -94,7 +106,7 @@ final class LocalEnsemble implements AutoCloseable {
               InstanceSpec.getRandomPort()));
     }
     for (int i = 0; i < SERVERS; i++) {
-      servers.add(new Server(directory, i, ports));
+      servers.add(new Server(directory, i, ports, maxSessionMillis));
     }
     CoordinationFixture.until(() -> servers.stream().allMatch(Server::serves));
   }
@@ -109,6 +121,35 @@ final class LocalEnsemble implements AutoCloseable {
 
   String follower() {
     return "127.0.0.1:" + first(QuorumPeer.ServerState.FOLLOWING).clientPort;
+  }
+
+  String connectString() {
+    return servers.stream().map(server -> "127.0.0.1:" + server.clientPort).collect(joining(","));
+  }
+
+  /** The number of transactions under the current leader. */
+  long transactions() {
+    return first(QuorumPeer.ServerState.LEADING).lastZxid() & 0xffff_ffffL;
+  }
+
+  /** The reads that the servers of this JVM have served, except for heartbeats. */
+  static long reads() {
+    LongAdder reads = new LongAdder();
+    ServerMetrics.getMetrics()
+        .getMetricsProvider()
+        .dump(
+            (name, value) ->
+                reads.add(name.matches("cnt_.*_read_per_namespace") ? (Long) value : 0));
+    return reads.sum();
+  }
+
+  /** Partitions both followers, which leaves the leader without a quorum before it notices. */
+  void cutOffFollowers() {
+    servers.forEach(server -> server.links.forEach(SilencedLink::cut));
+  }
+
+  void healAll() {
+    servers.forEach(server -> server.links.forEach(SilencedLink::heal));
   }
 
   /** Partitions a follower from its peers; its clients can still reach it. */

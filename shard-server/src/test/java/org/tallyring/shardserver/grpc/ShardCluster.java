@@ -16,6 +16,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,9 +187,10 @@ public final class ShardCluster {
     ReadLeases leases =
         new ReadLeases(
             leaseNanos::get,
+            InstantSource.fixed(Instant.EPOCH),
             (task, delay) ->
                 environment.timer().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS),
-            connection::currentEpoch,
+            connection::currentEpochs,
             rangeId -> 0);
     var context =
         new ShardContext(id, TABLE, settings, environment, meters, leases).withDisks(() -> disks);

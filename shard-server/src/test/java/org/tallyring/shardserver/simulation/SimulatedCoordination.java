@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -263,8 +264,17 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   }
 
   @Override
-  public CompletableFuture<Long> currentEpoch(int rangeId) {
-    return request(READS, () -> session.currentEpoch(rangeId));
+  public CompletableFuture<Epochs> currentEpochs() {
+    return request(READS, () -> session.currentEpochs().thenApply(this::asOfNow));
+  }
+
+  /** The client learns of a later claim only from a notification. */
+  private Epochs asOfNow(Epochs live) {
+    long[] epochs = new long[view.ranges().size()];
+    Arrays.setAll(epochs, rangeId -> live.of(rangeId).join());
+    return rangeId ->
+        CompletableFuture.completedFuture(
+            Math.max(epochs[rangeId], received.ranges().get(rangeId).getEpoch()));
   }
 
   @Override

@@ -198,8 +198,8 @@ public final class CuratorCoordination implements Coordination {
   }
 
   @Override
-  public CompletableFuture<Long> currentEpoch(int rangeId) {
-    return epochs.current(rangeId);
+  public CompletableFuture<Epochs> currentEpochs() {
+    return epochs.current();
   }
 
   @Override

@@ -1,19 +1,23 @@
 package org.tallyring.shardserver.coordination.curator;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.Coordination.Epochs;
 import org.tallyring.shardserver.coordination.CoordinationException;
 
 /**
@@ -21,7 +25,7 @@ import org.tallyring.shardserver.coordination.CoordinationException;
  *
  * <p>An epoch is cached under a watch, which fires when the record changes or the connection is
  * lost. ZooKeeper delivers notifications in order with responses. So an epoch that is still cached
- * when a {@linkplain #probe probe} completes was current when it was sent.
+ * after a {@linkplain #probe probe} has completed was current when the probe was sent.
  */
 final class CuratorEpochs {
 
@@ -35,11 +39,6 @@ final class CuratorEpochs {
   /** ZooKeeper retains every distinct watcher until it fires, so each range has only one. */
   private final Map<Integer, Watcher> watchers = new ConcurrentHashMap<>();
 
-  private boolean probing;
-
-  /** The probe that follows the one in flight, which is too early for later callers. */
-  private @Nullable CompletableFuture<Void> next;
-
   /** Results are delivered on the executor. */
   CuratorEpochs(CuratorFramework client, Paths paths, Executor executor) {
     this.client = client;
@@ -47,66 +46,41 @@ final class CuratorEpochs {
     this.executor = executor;
   }
 
-  CompletableFuture<Long> current(int rangeId) {
-    return nextProbe()
-        .thenCompose(probed -> epoch(rangeId))
-        .whenCompleteAsync((epoch, failure) -> {}, executor);
-  }
-
-  private CompletableFuture<Void> nextProbe() {
-    CompletableFuture<Void> probe;
-    synchronized (this) {
-      if (next == null) {
-        next = new CompletableFuture<>();
-      }
-      probe = next;
-    }
-    sendNext();
-    return probe;
-  }
-
-  private void sendNext() {
-    CompletableFuture<Void> probe;
-    synchronized (this) {
-      probe = next;
-      if (probing || probe == null) {
-        return;
-      }
-      probing = true;
-      next = null;
-    }
-    var unused =
-        probe()
-            .whenComplete(
-                (done, failure) -> {
-                  synchronized (this) {
-                    probing = false;
-                  }
-                  sendNext();
-                  if (failure == null) {
-                    probe.complete(null);
-                  } else {
-                    probe.completeExceptionally(failure);
-                  }
-                });
+  CompletableFuture<Epochs> current() {
+    return probe()
+        .<Epochs>thenApply(probed -> this::epoch)
+        .whenCompleteAsync((epochs, failure) -> {}, executor);
   }
 
   /**
    * Completes on ZooKeeper's event thread, after the watch notifications of all writes that were
    * committed before this call.
    *
-   * <p>That takes a quorum: a partitioned follower still serves reads, and a partitioned leader
-   * still responds to {@code sync}. So the probe is a transaction without effect. A single server,
-   * whose ensemble configuration is empty, is its own quorum and needs no write.
+   * <p>That takes a quorum: a partitioned follower still serves reads, and a deposed leader still
+   * responds to {@code sync}. But a follower passes a {@code sync} on to its leader, so a response
+   * shows that both were still in that leader's term. Of three voters they are a majority, so no
+   * later leader had been elected. A single server, whose ensemble configuration is empty, is its
+   * own quorum. In all other cases, the probe is a transaction without effect.
    */
   private CompletableFuture<Void> probe() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     try {
       ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
+      BooleanSupplier atFollower = ServerSelector.staysAtFollower(zooKeeper);
+      AtomicBoolean synced = new AtomicBoolean();
+      if (atFollower.getAsBoolean()) {
+        zooKeeper.sync(
+            paths.config(),
+            (code, path, context) ->
+                synced.set(Code.get(code) == Code.OK && atFollower.getAsBoolean()),
+            null);
+      }
       zooKeeper.getConfig(
           false,
           (code, path, context, members, stat) -> {
-            if (Code.get(code) == Code.OK && members != null && members.length == 0) {
+            if (Code.get(code) == Code.OK
+                && members != null
+                && (members.length == 0 || (synced.get() && twoAreAQuorum(members)))) {
               done.complete(null);
             } else {
               probeQuorum(zooKeeper, done);
@@ -117,6 +91,13 @@ final class CuratorEpochs {
       done.completeExceptionally(e);
     }
     return done;
+  }
+
+  /** Groups give the voters weights. */
+  private static boolean twoAreAQuorum(byte[] ensembleConfiguration) {
+    String lines = new String(ensembleConfiguration, UTF_8);
+    return lines.lines().filter(line -> line.contains(":participant")).count() == 3
+        && lines.lines().noneMatch(line -> line.startsWith("group"));
   }
 
   private void probeQuorum(ZooKeeper zooKeeper, CompletableFuture<Void> done) {
@@ -159,7 +140,7 @@ final class CuratorEpochs {
       return;
     }
     try {
-      read.complete(RangeRecord.parseFrom(data).getEpoch());
+      read.completeAsync(RangeRecord.parseFrom(data)::getEpoch, executor);
     } catch (InvalidProtocolBufferException e) {
       fail(rangeId, read, e);
     }

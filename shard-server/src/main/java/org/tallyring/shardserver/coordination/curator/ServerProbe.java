@@ -25,6 +25,8 @@ import org.apache.zookeeper.client.ConnectStringParser;
 final class ServerProbe {
 
   enum Status {
+    FOLLOWING,
+    /** The leader, an observer or a single server. */
     SERVING,
     /** Stopped, or without a quorum. */
     UNAVAILABLE,
@@ -79,11 +81,15 @@ final class ServerProbe {
               .completeOnTimeout(Status.SILENT, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
     }
     return CompletableFuture.allOf(probes.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> Maps.transformValues(probes, probe -> probe.join() == Status.SERVING));
+        .thenApply(
+            done ->
+                Maps.transformValues(
+                    probes,
+                    probe -> probe.join() == Status.SERVING || probe.join() == Status.FOLLOWING));
   }
 
   /** A server that does not allow the command counts as serving. */
-  private static Status send(InetSocketAddress server) {
+  static Status send(InetSocketAddress server) {
     try (Socket socket = new Socket()) {
       socket.connect(server, TIMEOUT_MILLIS);
       socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -91,6 +97,9 @@ final class ServerProbe {
       Socket stream = ZooKeeperTls.secureIfEnabled(socket, server);
       stream.getOutputStream().write("srvr".getBytes(US_ASCII));
       String response = new String(stream.getInputStream().readNBytes(4_096), US_ASCII);
+      if (response.contains("Mode: follower")) {
+        return Status.FOLLOWING;
+      }
       return response.isEmpty() || response.contains("not currently serving")
           ? Status.UNAVAILABLE
           : Status.SERVING;

@@ -1,12 +1,16 @@
 package org.tallyring.shardserver.coordination.curator;
 
+import static java.util.Collections.synchronizedMap;
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.tallyring.shardserver.coordination.curator.ServerProbe.THREADS;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,7 +34,7 @@ import org.tallyring.shardserver.coordination.curator.ServerProbe.Status;
  * the servers in turn, the silent one included, and sleeps before each. A failover would wait for
  * all of that. This class leaves a server that ignores both a heartbeat and a {@link ServerProbe},
  * and selects the first server that reports a quorum. A wrong suspicion costs a reconnect; the
- * session stays.
+ * session stays. It prefers a follower, through which {@link CuratorEpochs} needs no write.
  */
 public final class ServerSelector implements HostProvider {
 
@@ -59,11 +63,20 @@ public final class ServerSelector implements HostProvider {
    */
   private static final int SELECTIONS = 5;
 
+  /** How long a search waits for a follower after it has found another server. */
+  private static final int FOLLOWER_WAIT_MILLIS = 100;
+
+  private static final Map<ZooKeeper, ServerSelector> BY_SESSION =
+      synchronizedMap(new WeakHashMap<>());
+
   private final HostProvider servers;
   private final AtomicInteger failedSearches = new AtomicInteger();
   private final AtomicInteger selections = new AtomicInteger();
   private volatile @Nullable InetSocketAddress selected;
   private volatile @Nullable InetSocketAddress connected;
+
+  /** The role of the connected server. Each connection has its own instance. */
+  private volatile CompletableFuture<Status> role = new CompletableFuture<>();
 
   /** The longest recent latency of a heartbeat. Confined to the monitoring thread. */
   private double latencyMillis = MAX_LATENCY_MILLIS;
@@ -82,7 +95,19 @@ public final class ServerSelector implements HostProvider {
     ZooKeeper session =
         new ZooKeeper(connectString, sessionTimeoutMillis, watcher, false, selector, config);
     selector.monitor(session, () -> session.getState().isAlive());
+    BY_SESSION.put(session, selector);
     return session;
+  }
+
+  /**
+   * Returns a check that the session has been connected to one follower ever since this call. A
+   * server closes its connections before it changes its role.
+   */
+  static BooleanSupplier staysAtFollower(ZooKeeper session) {
+    ServerSelector selector = requireNonNull(BY_SESSION.get(session));
+    CompletableFuture<Status> known = selector.role;
+    boolean follower = known.getNow(Status.SILENT) == Status.FOLLOWING;
+    return () -> follower && known.equals(selector.role);
   }
 
   /** Monitors the session that uses this selector, in the background, while it is alive. */
@@ -144,6 +169,7 @@ public final class ServerSelector implements HostProvider {
   public InetSocketAddress next(long spinDelay) {
     boolean wasConnected = connected != null;
     connected = null;
+    role = new CompletableFuture<>();
     Optional<InetSocketAddress> serving = Optional.empty();
     if (size() > 1 && selections.get() < SELECTIONS) {
       do {
@@ -168,8 +194,11 @@ public final class ServerSelector implements HostProvider {
           () -> {
             InetSocketAddress server = servers.next(0);
             while (!found.isDone()) {
-              if (ServerProbe.check(server).join() == Status.SERVING) {
+              Status status = ServerProbe.check(server).join();
+              if (status == Status.FOLLOWING) {
                 found.complete(Optional.of(server));
+              } else if (status == Status.SERVING) {
+                found.completeOnTimeout(Optional.of(server), FOLLOWER_WAIT_MILLIS, MILLISECONDS);
               }
               LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
             }
@@ -183,7 +212,12 @@ public final class ServerSelector implements HostProvider {
     servers.onConnected();
     failedSearches.set(0);
     selections.set(0);
-    connected = selected;
+    InetSocketAddress server = selected;
+    connected = server;
+    // A shorter list may name a load balancer, and a shared probe may predate the connection.
+    if (server != null && size() == 3) {
+      role = CompletableFuture.supplyAsync(() -> ServerProbe.send(server), THREADS);
+    }
   }
 
   @Override

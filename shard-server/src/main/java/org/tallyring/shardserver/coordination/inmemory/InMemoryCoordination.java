@@ -425,8 +425,9 @@ public final class InMemoryCoordination
   }
 
   @Override
-  public CompletableFuture<Long> currentEpoch(int rangeId) {
-    return ranges().read(rangeId).thenApply(stored -> stored.value().getEpoch());
+  public CompletableFuture<Epochs> currentEpochs() {
+    Epochs epochs = id -> CompletableFuture.completedFuture(cluster.ranges().record(id).getEpoch());
+    return request(() -> CompletableFuture.completedFuture(epochs));
   }
 
   @Override

@@ -3,6 +3,9 @@ package org.tallyring.shardserver.ownership.intake;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.ownership.intake.ReadLeases.Moment;
+import org.tallyring.shardserver.ownership.intake.ReadLeases.Proof;
 
 /**
  * Bounds how long no other shard can have served a range. Thread-safe.
@@ -12,7 +15,8 @@ import java.util.function.Supplier;
  * serves until {@link #DURATION} after it was <em>sent</em>.
  *
  * <p>Writes renew the lease at no cost. Otherwise queries renew it on demand: from the epoch, which
- * needs no bookies, or else with an empty append, which needs no ZooKeeper.
+ * needs no bookies, or else with an empty append, which needs no ZooKeeper. All ranges of a shard
+ * take their epochs from the same {@link Proof}, and count from the moment at which that was sent.
  */
 public final class ReadLease {
 
@@ -22,20 +26,22 @@ public final class ReadLease {
   /** Allows the clocks of two shards to differ in speed by 10%. */
   static final Duration TAKEOVER_WAIT = Duration.ofMillis(550);
 
-  private static final long RENEWAL_NANOS = DURATION.toNanos() / 2;
+  static final long RENEWAL_NANOS = DURATION.toNanos() / 2;
 
   /** How long a renewal waits for ZooKeeper before it also tries the journal. */
   private static final Duration HEDGE_DELAY = Duration.ofMillis(100);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
+  private static final CompletableFuture<Boolean> HELD = CompletableFuture.completedFuture(true);
+
   private final ReadLeases shard;
   private final int rangeId;
   private final Supplier<CompletableFuture<Void>> emptyAppend;
 
   private volatile long epoch;
-  private long provenAt;
-  private long renewalStartedAt;
+  private volatile @Nullable Moment provenAt;
+  private @Nullable Proof renewedBy;
   private CompletableFuture<Boolean> renewal = CompletableFuture.completedFuture(false);
 
   /**
@@ -49,8 +55,6 @@ public final class ReadLease {
     this.rangeId = rangeId;
     this.epoch = epoch;
     this.emptyAppend = emptyAppend;
-    provenAt = shard.nanos().getAsLong() - DURATION.toNanos();
-    renewalStartedAt = provenAt;
   }
 
   /** The last epoch up to which this shard has owned the range without interruption. */
@@ -67,69 +71,77 @@ public final class ReadLease {
 
   /** Call before sending a proof, and run the result when the proof has succeeded. */
   Runnable beginProof() {
-    long sentAt = shard.nanos().getAsLong();
+    Moment sentAt = shard.now();
     return () -> proven(sentAt);
   }
 
-  private synchronized void proven(long sentAt) {
-    if (sentAt - provenAt > 0) {
+  private synchronized void proven(Moment sentAt) {
+    Moment known = provenAt;
+    if (known == null || sentAt.nanos() - known.nanos() >= 0) {
       provenAt = sentAt;
     }
   }
 
-  /**
-   * Completes with true if no other shard had served the range when this was called, and with false
-   * if that cannot be proven. Renews a half-expired lease, so that steady queries never wait.
-   */
-  public CompletableFuture<Boolean> confirm() {
-    long age;
-    boolean due;
-    CompletableFuture<Boolean> latest;
-    synchronized (this) {
-      long now = shard.nanos().getAsLong();
-      age = now - provenAt;
-      due = age >= RENEWAL_NANOS && now - renewalStartedAt >= RENEWAL_NANOS;
-      if (due) {
-        renewalStartedAt = now;
-        renewal = new CompletableFuture<>();
-      }
-      latest = renewal;
-    }
-    if (due) {
-      renew(latest);
-    }
-    // The latest renewal started less than half a lease ago, so its success covers this call.
-    return age < DURATION.toNanos() ? CompletableFuture.completedFuture(true) : latest;
+  private long ageNanos() {
+    Moment known = provenAt;
+    return known == null ? Long.MAX_VALUE : shard.nanosSince(known);
   }
 
-  private void renew(CompletableFuture<Boolean> result) {
-    Runnable proof = beginProof();
-    Runnable succeed =
-        () -> {
-          proof.run();
-          result.complete(true);
-        };
-    var unused =
-        shard
-            .epochs()
-            .apply(rangeId)
-            .thenAccept(
-                current -> {
-                  if (current == epoch) {
-                    succeed.run();
-                  } else {
-                    result.complete(false);
-                  }
-                });
-    shard
-        .timer()
-        .accept(
-            () -> {
-              if (!result.isDone()) {
-                shard.timer().accept(() -> result.complete(false), TIMEOUT);
-                var unusedAppend = emptyAppend.get().thenRun(succeed);
+  /**
+   * Completes with true if no other shard had served the range when this was called, and with false
+   * if that cannot be proven. Renews a half-expired lease, so that steady queries of a shard never
+   * wait, however they are spread over its ranges. A fresh lease costs no lock and no allocation.
+   */
+  public CompletableFuture<Boolean> confirm() {
+    if (ageNanos() < RENEWAL_NANOS) {
+      return HELD;
+    }
+    Proof last = shard.succeeded();
+    if (last != null && shard.nanosSince(last.sentAt()) < DURATION.toNanos()) {
+      // This completes at once, unless the range's record has changed.
+      var unused = check(last);
+    }
+    // The proof is less than half a lease old, so the success of its renewal covers this call.
+    CompletableFuture<Boolean> latest = renew(shard.recentProof());
+    return ageNanos() < DURATION.toNanos() ? HELD : latest;
+  }
+
+  /** Extends the lease if the epoch is unchanged, and completes with whether it is. */
+  private CompletableFuture<Boolean> check(Proof proof) {
+    return proof
+        .epochs()
+        .thenCompose(epochs -> epochs.of(rangeId))
+        .thenApply(
+            current -> {
+              boolean unchanged = current == epoch;
+              if (unchanged) {
+                proven(proof.sentAt());
               }
-            },
-            HEDGE_DELAY);
+              return unchanged;
+            });
+  }
+
+  private CompletableFuture<Boolean> renew(Proof proof) {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    synchronized (this) {
+      if (proof.equals(renewedBy)) {
+        return renewal;
+      }
+      renewedBy = proof;
+      renewal = result;
+    }
+    var unused = check(proof).thenAccept(result::complete);
+    if (!result.isDone()) {
+      shard.schedule(() -> hedge(result), HEDGE_DELAY);
+    }
+    return result;
+  }
+
+  /** The append extends the lease as any other does. */
+  private void hedge(CompletableFuture<Boolean> result) {
+    if (!result.isDone()) {
+      shard.schedule(() -> result.complete(false), TIMEOUT);
+      var unused = emptyAppend.get().thenRun(() -> result.complete(true));
+    }
   }
 }

@@ -103,7 +103,7 @@ final class RangeOpening {
     this.reservation = reservation;
     this.snapshots = snapshots;
     this.leases = shard.leases();
-    this.surrenderedEpoch = leases.endedEpochs().applyAsLong(rangeId);
+    this.surrenderedEpoch = leases.endedEpoch(rangeId);
     this.engine = new RangeEngine(rangeId, HistoryFiles.NONE, StorageFormat.INITIAL);
     this.times = new RecoveryTimes(environment::nanos);
   }

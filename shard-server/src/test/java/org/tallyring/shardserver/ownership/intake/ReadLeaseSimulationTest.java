@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
+import org.tallyring.shardserver.coordination.Coordination.Epochs;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
@@ -26,8 +27,8 @@ import org.tallyring.shardserver.ownership.term.RangeHarness;
 
 /**
  * Runs real ranges in virtual time. Shards take the range from owners that are never notified, and
- * suffer pauses, clock drift, slow messages and ZooKeeper outages. A read is stale if it lacks an
- * increment that was acknowledged before it began.
+ * suffer pauses, suspends, clock drift, slow messages and ZooKeeper outages. A read is stale if it
+ * lacks an increment that was acknowledged before it began.
  */
 final class ReadLeaseSimulationTest {
 
@@ -109,12 +110,17 @@ final class ReadLeaseSimulationTest {
         takeOver();
       } else if (choice < 3) {
         handOff(recent);
+      } else if (choice < 4) {
+        recent.suspend(random.nextLong(1_200 * MILLI));
       } else if (choice < 6) {
-        recent.pausedUntil = now + random.nextLong(1_200 * MILLI);
+        recent.pausedUntil = Math.max(recent.pausedUntil, now + random.nextLong(1_200 * MILLI));
       } else if (choice < 7) {
         zooKeeperDownUntil = now + 3_000 * MILLI;
       } else if (choice < 50) {
         write(random.nextInt(8) == 0 ? recent : newest);
+      } else if (choice < 80) {
+        // The query of another range, which sends a proof that this one may use later.
+        recent.execute(recent.leases::recentProof);
       } else {
         read(recent);
       }
@@ -165,8 +171,17 @@ final class ReadLeaseSimulationTest {
       private final double clockSpeed = 0.955 + 0.09 * random.nextDouble();
       private final long clockOffset = random.nextLong();
       private final Queue<Runnable> tasks = new ArrayDeque<>();
+      private final ReadLeases leases =
+          new ReadLeases(
+              this::nanos,
+              () -> Instant.ofEpochMilli((long) (now * clockSpeed) / MILLI),
+              this::schedule,
+              this::epochs,
+              rangeId -> 0);
       private final RangeHandle range;
       private long pausedUntil;
+      private long suspendedUntil;
+      private long suspendedNanos;
 
       Shard() {
         range =
@@ -175,12 +190,21 @@ final class ReadLeaseSimulationTest {
                 Long.MAX_VALUE,
                 () -> Instant.ofEpochMilli(RangeHarness.NOON),
                 this,
-                new ReadLeases(
-                    () -> clockOffset + (long) (now * clockSpeed),
-                    this::schedule,
-                    this::epoch,
-                    rangeId -> 0));
+                leases);
         shards.add(this);
+      }
+
+      /** A pause in which the monotonic clock stops. */
+      void suspend(long nanos) {
+        if (now >= pausedUntil) {
+          pausedUntil = now + nanos;
+          suspendedUntil = pausedUntil;
+          suspendedNanos += nanos;
+        }
+      }
+
+      private long nanos() {
+        return clockOffset + (long) ((Math.max(now, suspendedUntil) - suspendedNanos) * clockSpeed);
       }
 
       @Override
@@ -202,14 +226,15 @@ final class ReadLeaseSimulationTest {
         at(now + (long) (actual.toNanos() / clockSpeed), () -> execute(task));
       }
 
-      private CompletableFuture<Long> epoch(int rangeId) {
-        CompletableFuture<Long> response = new CompletableFuture<>();
+      private CompletableFuture<Epochs> epochs() {
+        CompletableFuture<Epochs> response = new CompletableFuture<>();
         if (now >= zooKeeperDownUntil) {
           at(
               now + latency(),
               () -> {
-                long epoch = store.record(rangeId).getEpoch();
-                at(now + latency(), () -> execute(() -> response.complete(epoch)));
+                long epoch = store.record(RangeHarness.RANGE).getEpoch();
+                Epochs read = rangeId -> CompletableFuture.completedFuture(epoch);
+                at(now + latency(), () -> execute(() -> response.complete(read)));
               });
         }
         return response;

@@ -4,6 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -14,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.coordination.Coordination.Epochs;
 import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.ownership.term.RangeHarness;
@@ -34,15 +39,16 @@ final class ReadLeaseTest {
     harness.leases =
         new ReadLeases(
             () -> harness.nanos,
+            () -> Instant.ofEpochMilli(harness.now),
             (task, delay) -> timers.execute(task),
-            this::epoch,
+            this::epochs,
             rangeId -> endedEpoch);
   }
 
-  private CompletableFuture<Long> epoch(int rangeId) {
+  private CompletableFuture<Epochs> epochs() {
     epochReads++;
     return zooKeeperResponds
-        ? CompletableFuture.completedFuture(harness.store.record(rangeId).getEpoch())
+        ? CompletableFuture.completedFuture(RangeHarness.epochs(harness.store))
         : new CompletableFuture<>();
   }
 
@@ -93,6 +99,40 @@ final class ReadLeaseTest {
 
     assertThat(epochReads).isEqualTo(1);
     assertThat(harness.entries()).isEqualTo(1);
+  }
+
+  @Test
+  void steadyQueriesOfAShardNeverWaitHoweverRarelyEachRangeIsRead() {
+    List<CompletableFuture<Epochs>> inFlight = new ArrayList<>();
+    ReadLeases shard =
+        new ReadLeases(
+            () -> harness.nanos,
+            InstantSource.fixed(Instant.EPOCH),
+            (task, delay) -> {},
+            () -> {
+              inFlight.add(new CompletableFuture<>());
+              return inFlight.get(inFlight.size() - 1);
+            },
+            rangeId -> 0);
+
+    for (int rangeId = 0; rangeId < 50; rangeId++) {
+      var confirmed = new ReadLease(shard, rangeId, 1, CompletableFuture::new).confirm();
+
+      assertThat(confirmed.getNow(false)).isEqualTo(rangeId > 0);
+      inFlight.forEach(proof -> proof.complete(id -> CompletableFuture.completedFuture(1L)));
+      harness.nanos += Duration.ofMillis(50).toNanos();
+    }
+    assertThat(inFlight).hasSize(10);
+  }
+
+  @Test
+  void aLeaseExpiresWhileTheMachineIsSuspended() {
+    RangeHandle range = rangeWithOneIncrement();
+    harness.open();
+
+    harness.now += ReadLease.DURATION.toMillis();
+
+    assertThat(harness.count(range, "desk")).isNull();
   }
 
   @Test

@@ -24,6 +24,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.coordination.Coordination.Epochs;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.engine.EngineReads;
@@ -102,9 +103,15 @@ public final class RangeHarness {
   public static ReadLeases timelessLeases(InMemoryRangeStore store) {
     return new ReadLeases(
         () -> 0,
+        InstantSource.fixed(Instant.EPOCH),
         (task, delay) -> task.run(),
-        rangeId -> CompletableFuture.completedFuture(store.record(rangeId).getEpoch()),
+        () -> CompletableFuture.completedFuture(epochs(store)),
         rangeId -> 0);
+  }
+
+  /** The epochs as they are at each lookup. */
+  public static Epochs epochs(InMemoryRangeStore store) {
+    return rangeId -> CompletableFuture.completedFuture(store.record(rangeId).getEpoch());
   }
 
   /** A lease for a write path that is tested without queries. */
