@@ -107,7 +107,7 @@ public final class ServerSelector implements HostProvider {
     ServerSelector selector = requireNonNull(BY_SESSION.get(session));
     CompletableFuture<Status> known = selector.role;
     boolean follower = known.getNow(Status.SILENT) == Status.FOLLOWING;
-    return () -> follower && known.equals(selector.role);
+    return () -> follower && known == selector.role;
   }
 
   /** Monitors the session that uses this selector, in the background, while it is alive. */
