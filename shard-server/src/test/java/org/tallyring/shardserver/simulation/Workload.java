@@ -171,10 +171,12 @@ final class Workload {
     }
   }
 
-  /** Sends one batch to each range. */
+  /** Sends one batch to each range, unless its producer has one in flight. */
   void fill() {
     for (int i = 0; i < producers.size(); i += PRODUCERS_PER_RANGE) {
-      increment(producers.get(i));
+      if (!producers.get(i).isBusy()) {
+        increment(producers.get(i));
+      }
     }
   }
 
