@@ -129,6 +129,7 @@ final class RpcPermissionsTest {
       RangeService/TellTime: peer
       RangeService/TellUse: peer
       RangeService/WatchRangeEvents: peer
+      ReadRoundService/ReadRound: everybody who is known
       ScanService/Scan: peer
       TopKService/GetBreakdown: read:shop admin:shop read:* admin:* peer
       TopKService/GetRank: read:shop admin:shop read:* admin:* peer

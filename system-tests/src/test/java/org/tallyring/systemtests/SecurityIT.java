@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -14,9 +18,12 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
@@ -25,6 +32,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.cli.security.SecurityDirectory;
@@ -32,6 +41,21 @@ import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetCountsResponse;
+import org.tallyring.proto.v1.GetRankRequest;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.proto.v1.ReadOutcome;
+import org.tallyring.proto.v1.ReadRoundRequest;
+import org.tallyring.proto.v1.ReadRoundServiceGrpc;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
@@ -42,17 +66,22 @@ import org.tallyring.testkit.Tier;
 final class SecurityIT {
 
   private static final List<String> NAMES = List.of("localhost", "127.0.0.1");
+  private static final String UNKNOWN_METHOD =
+      "UNIMPLEMENTED: method: .*a read that this server has.*";
+  private static final String NOT_SMALL = "INVALID_ARGUMENT: a round takes only counts of .*";
 
   @RegisterExtension static final Processes processes = new Processes();
 
   private static SecurityDirectory security;
   private static String address;
+  private static String shardAddress;
 
   @BeforeAll
   static void start() {
     Path data = processes.directory().resolve("data");
     int port = Ports.base(0, 1, 2, 3, 20);
     address = "127.0.0.1:" + port;
+    shardAddress = "127.0.0.1:" + (port + 1);
     security = new SecurityDirectory(data.resolve("security"));
     processes
         .start(
@@ -170,6 +199,101 @@ final class SecurityIT {
     assertThat(Files.readString(security.path().resolveSibling("audit.log")))
         .contains(
             "\"caller\":\"admin\",\"address\":\"127.0.0.1\",\"call\":\"AdminService/CreateNa");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"aggregator", "shard"})
+  void aRoundCarriesOnlySmallReadsThatItsCallerMayMake(String server) throws Exception {
+    String own = "own-" + server;
+    try (TallyringClient all = client(admin()).namespace(own).build()) {
+      all.namespaces().create(own, List.of("clicks"));
+      all.recordAsync(Increment.of("clicks", "lamp")).join();
+    }
+    String token =
+        new CallerFile(security.callers()).add(own, Grant.parse("", "read:" + own), null);
+    await().until(() -> get("/v1/session", token).statusCode() == 200);
+    boolean atShard = server.equals("shard");
+    Credentials credentials =
+        Credentials.of(
+            CertificateFiles.open(null, null, security.authority()), ShownToken.of(token));
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(atShard ? shardAddress : address, credentials.forChannel()).build();
+    try {
+      ByteString lamp = ByteString.copyFromUtf8("lamp");
+      GetCountsRequest count =
+          GetCountsRequest.newBuilder().setNamespace(own).setMetric("clicks").addKeys(lamp).build();
+      ByteString permitted = count.toByteString();
+      String counts = CounterServiceGrpc.getGetCountsMethod().getFullMethodName();
+      List<ReadOutcome> outcomes = round(channel, counts, Collections.nCopies(128, permitted));
+      assertThat(outcomes).hasSize(128);
+      for (ReadOutcome outcome : outcomes) {
+        assertThat(GetCountsResponse.parseFrom(outcome.getResponse()).getCounts(0).getCount())
+            .isOne();
+      }
+
+      // An empty name means the default namespace.
+      for (String other : List.of("default", "")) {
+        String denied = "PERMISSION_DENIED: .*lacks the role read:default.*";
+        assertRejected(
+            channel,
+            counts,
+            denied,
+            permitted,
+            count.toBuilder().setNamespace(other).build().toByteString());
+        assertRejected(
+            channel,
+            QueryServiceGrpc.getQueryMethod().getFullMethodName(),
+            atShard ? UNKNOWN_METHOD : denied,
+            QueryRequest.newBuilder().setNamespace(other).setRankOf(lamp).build().toByteString());
+        assertRejected(
+            channel,
+            TopKServiceGrpc.getGetRankMethod().getFullMethodName(),
+            atShard ? UNKNOWN_METHOD : denied,
+            GetRankRequest.newBuilder().setNamespace(other).setKey(lamp).build().toByteString());
+      }
+      assertRejected(
+          channel,
+          ScanServiceGrpc.getScanMethod().getFullMethodName(),
+          atShard ? "PERMISSION_DENIED: .*peer.*" : UNKNOWN_METHOD,
+          ScanRequest.newBuilder().setRowOnly(true).build().toByteString());
+      assertRejected(
+          channel,
+          CounterServiceGrpc.getRecordMethod().getFullMethodName(),
+          atShard ? NOT_SMALL : UNKNOWN_METHOD,
+          RecordRequest.newBuilder().setNamespace(own).build().toByteString());
+
+      String size = "INVALID_ARGUMENT: requests: %d \\(expected: 1..128\\)";
+      assertRejected(channel, counts, size.formatted(0));
+      assertRejected(
+          channel,
+          counts,
+          size.formatted(129),
+          Collections.nCopies(129, permitted).toArray(ByteString[]::new));
+      assertRejected(channel, "no.Such/Method", UNKNOWN_METHOD, permitted);
+      assertRejected(channel, counts, NOT_SMALL, permitted, ByteString.fromHex("ffffff"));
+      assertRejected(
+          channel,
+          counts,
+          NOT_SMALL,
+          count.toBuilder().addAllKeys(Collections.nCopies(8, lamp)).build().toByteString());
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static List<ReadOutcome> round(Channel channel, String method, List<ByteString> reads) {
+    List<ReadOutcome> outcomes = new ArrayList<>();
+    ReadRoundServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .readRound(ReadRoundRequest.newBuilder().setMethod(method).addAllRequests(reads).build())
+        .forEachRemaining(response -> outcomes.addAll(response.getOutcomesList()));
+    return outcomes;
+  }
+
+  private static void assertRejected(
+      Channel channel, String method, String pattern, ByteString... reads) {
+    assertThatThrownBy(() -> round(channel, method, List.of(reads)), "%s", method)
+        .hasMessageMatching(pattern);
   }
 
   @Test
