@@ -1,21 +1,27 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.systemtests.chaos.ClusterCounts;
 import org.tallyring.systemtests.chaos.EarlierClients;
 import org.tallyring.systemtests.chaos.Oracle;
+import org.tallyring.systemtests.chaos.ReadsAfterWrites;
 import org.tallyring.systemtests.chaos.Replays;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Verdict;
@@ -34,6 +40,7 @@ import org.tallyring.testkit.Tier;
 final class UpgradeIT {
 
   private static final String NAMESPACE = "shop";
+  private static final String BOARD = "board";
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -46,8 +53,13 @@ final class UpgradeIT {
       EarlierClients clients =
           EarlierClients.start(processes, jar, cluster, NAMESPACE, sent, Seed.get(), rate);
       awaitVersion(cluster, PreviousRelease.VERSION);
+      ReadsAfterWrites reads = new ReadsAfterWrites("points", Seed.get());
+      try (TallyringClient client = client(cluster, cluster.address(), BOARD)) {
+        client.namespaces().create(BOARD, List.of("points"));
+      }
 
       cluster.upgrade("node-1");
+      checkHalfUpgradedReads(cluster, reads);
       assertThat(cluster.tally().succeed("upgrade hold").stdout()).contains("you can roll back");
       assertThat(cluster.tally().run("upgrade", "finalize").stderr())
           .contains("Upgrade every shard");
@@ -81,14 +93,37 @@ final class UpgradeIT {
     }
   }
 
+  /** Reads through the only upgraded node, and through one of the previous release. */
+  private static void checkHalfUpgradedReads(ProcessCluster cluster, ReadsAfterWrites reads) {
+    List<String> nodes = cluster.aggregatorAddresses();
+    try (TallyringClient upgraded = client(cluster, nodes.get(0), BOARD);
+        TallyringClient earlier = client(cluster, nodes.get(1), BOARD)) {
+      reads.check(upgraded, /* severalKeys= */ true);
+      reads.check(earlier, /* severalKeys= */ false);
+      assertThatThrownBy(() -> earlier.query(Query.of("points").ranksOf("a", "b")))
+          .isInstanceOfSatisfying(
+              TallyringException.class,
+              old -> assertThat(old.reason()).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
+    }
+  }
+
+  private static TallyringClient client(ProcessCluster cluster, String server, String namespace) {
+    return cluster
+        .security()
+        .client()
+        .servers(server)
+        .namespace(namespace)
+        .deadline(Duration.ofMinutes(1))
+        .build();
+  }
+
   private static void awaitStatus(ProcessCluster cluster, String text) {
     await().until(() -> cluster.tally().run("status").stdout(), status -> status.contains(text));
   }
 
   private static void assertCountedExactlyOnce(ProcessCluster cluster, Path sent) {
     try (SentJournal journal = new SentJournal(sent);
-        TallyringClient client =
-            cluster.security().client().servers(cluster.address()).namespace(NAMESPACE).build()) {
+        TallyringClient client = client(cluster, cluster.address(), NAMESPACE)) {
       Verdict verdict =
           Oracle.compare(journal, new ClusterCounts(client, cluster.api(), NAMESPACE));
       Figures.print(

@@ -1,5 +1,7 @@
 package org.tallyring.systemtests.chaos;
 
+import static org.awaitility.Awaitility.await;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -87,6 +89,7 @@ public final class ChaosRun implements AutoCloseable {
     alerts = new AlertCheck(cluster);
     health = new OutageCheck(cluster.aggregators(), load::now);
     rankings = load.readRankings(seed);
+    load.startCombinedReads(/* severalKeys= */ true);
     Figures.print(
         "before the first fault: worst write gap %d ms", load.gaps().takeWorst().millis());
   }
@@ -231,12 +234,16 @@ public final class ChaosRun implements AutoCloseable {
     load.settle();
     Instant settledAt = Instant.now();
     long startNanos = load.now();
+    long combinedBefore = load.successfulCombinedReads();
     Verdict verdict =
         Oracle.compare(journal, new ClusterCounts(load.client(), cluster.api(), namespace));
     verdict.differences().forEach(difference -> report(when + ": " + difference));
     Replays.differences(cluster.api()).forEach(difference -> report(when + ": " + difference));
     alerts.differences().forEach(difference -> report(when + ": " + difference));
     rankings.awaitFresh(settledAt);
+    await("combined reads")
+        .atMost(UNSERVED_AFTER)
+        .until(() -> load.successfulCombinedReads() > combinedBefore);
     lost = Math.max(lost, verdict.lost());
     doubled = Math.max(doubled, verdict.doubled());
     if (verdict.rejected() > 0) {
@@ -282,9 +289,10 @@ public final class ChaosRun implements AutoCloseable {
             .map(Fault::text)
             .toList());
     Figures.print(
-        "reads: %d succeeded, %d failed; %d direct reads from shards and %d rankings succeeded",
+        "reads: %d succeeded, %d failed; %d combined reads, %d direct reads from shards and %d rankings succeeded",
         load.successfulReads(),
         load.failedReads(),
+        load.successfulCombinedReads(),
         load.successfulShardReads(),
         rankings.responses());
     List<WriteGaps.Gap> outages = load.gaps().outages();

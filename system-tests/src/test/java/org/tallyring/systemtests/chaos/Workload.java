@@ -35,6 +35,7 @@ public final class Workload implements AutoCloseable {
 
   private static final int TICK_MILLIS = 10;
   private static final int READ_MILLIS = 100;
+  private static final int BURST_MILLIS = 500;
 
   /** A light load comes in bursts: batches cost the CPU time that a restarted server needs. */
   private static final int LIGHT_TICK_MILLIS = 500;
@@ -64,6 +65,7 @@ public final class Workload implements AutoCloseable {
   private final ReadCheck readCheck;
   private final RankingCheck rankingCheck;
   private final ShardReads shardReads;
+  private final CombinedReads combinedReads;
 
   /** The number of acknowledged increments per range. */
   private final AtomicLongArray acknowledgedByRange;
@@ -75,6 +77,8 @@ public final class Workload implements AutoCloseable {
 
   /** Separate from {@link #reads}, which blocks while a range has no owner. */
   private final ScheduledExecutorService directReads = Executors.newSingleThreadScheduledExecutor();
+
+  private final ScheduledExecutorService bursts = Executors.newSingleThreadScheduledExecutor();
 
   private final List<ScheduledFuture<?>> running = new ArrayList<>();
   private long nextId = 1;
@@ -119,6 +123,14 @@ public final class Workload implements AutoCloseable {
             traffic.keys().subList(0, READ_KEYS),
             traffic.metrics(),
             readCheck);
+    combinedReads =
+        new CombinedReads(
+            reader,
+            traffic.keys().subList(0, READ_KEYS),
+            key -> key * traffic.metrics().size(),
+            readCheck,
+            rankingCheck,
+            seed);
   }
 
   /** Creates the namespace and starts the load. */
@@ -281,6 +293,17 @@ public final class Workload implements AutoCloseable {
     readCheck.verify(metric + ", " + key, cell, atLeast, count);
   }
 
+  /**
+   * Adds bursts of concurrent counts and ranks, which continue until the load is closed.
+   *
+   * @param severalKeys whether the client and all servers support the ranks of several keys
+   */
+  @SuppressWarnings("FutureReturnValueIgnored") // The callers check that reads have succeeded.
+  void startCombinedReads(boolean severalKeys) {
+    bursts.scheduleWithFixedDelay(
+        () -> combinedReads.read(severalKeys), 0, BURST_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
   /** Starts to read the rankings of the first metric. The caller closes the result. */
   RankingReads readRankings(long seed) {
     return new RankingReads(reader, rankingCheck, traffic.keys(), seed);
@@ -318,6 +341,10 @@ public final class Workload implements AutoCloseable {
     return shardReads.responses();
   }
 
+  long successfulCombinedReads() {
+    return combinedReads.responses();
+  }
+
   /** The number of reads that missed an acknowledged increment. */
   long staleReads() {
     return readCheck.stale();
@@ -325,7 +352,9 @@ public final class Workload implements AutoCloseable {
 
   /** Describes the first wrong reads. */
   List<String> wrongReads() {
-    return readCheck.descriptions();
+    List<String> wrong = new ArrayList<>(readCheck.descriptions());
+    wrong.addAll(combinedReads.differences());
+    return wrong;
   }
 
   /** A client for querying the namespace. */
@@ -338,6 +367,8 @@ public final class Workload implements AutoCloseable {
     ticks.shutdownNow();
     reads.shutdownNow();
     directReads.shutdownNow();
+    bursts.shutdownNow();
+    combinedReads.close();
     // Closes asynchronously: after an aborted run, some increments never complete.
     clients.forEach(client -> CompletableFuture.runAsync(client::close));
     reader.close();

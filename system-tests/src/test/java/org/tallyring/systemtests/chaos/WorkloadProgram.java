@@ -47,17 +47,21 @@ final class WorkloadProgram {
         BufferedReader input =
             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
       load.start();
+      load.startCombinedReads(/* severalKeys= */ false);
       System.out.println("started");
       String line;
       while ((line = input.readLine()) != null) {
         System.out.printf("%s: worst write gap %d ms%n", line, load.gaps().takeWorst().millis());
       }
       load.settle();
-      wrong = load.wrongReads();
+      wrong =
+          load.successfulCombinedReads() > 0
+              ? load.wrongReads()
+              : List.of("no combined read succeeded");
       wrong.forEach(System.out::println);
       System.out.printf(
-          "%d increments acknowledged, %d reads answered%n",
-          load.acknowledged(), load.successfulReads());
+          "%d increments acknowledged, %d reads and %d combined reads answered%n",
+          load.acknowledged(), load.successfulReads(), load.successfulCombinedReads());
     }
     System.exit(wrong.isEmpty() ? 0 : 1);
   }

@@ -3,8 +3,13 @@ package org.tallyring.shardserver.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.HashMultiset;
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multiset;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +20,7 @@ import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.ProbePosition;
 import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.namespace.Values;
@@ -35,6 +41,8 @@ final class ViewChecks {
 
   private static final RowSelection ALL_ROWS =
       RowSelection.newBuilder().setK(Integer.MAX_VALUE).build();
+
+  private static final ByteString UNKNOWN_KEY = ByteString.copyFromUtf8("never counted");
 
   private record Key(
       RangeEngine engine, ScanPlan planWithoutTime, WindowLevel level, long length) {}
@@ -131,6 +139,45 @@ final class ViewChecks {
       KeyRow probe = lookup == null ? row : lookup.get(0);
       assertThat(probe.toBuilder().clearSlot().build()).isEqualTo(row);
       checkProbe(previous.ranking(), pinned.getGroups(0).getRowsList(), probe, plan.getAscending());
+      checkRound(previous, reads.apply(owner.engine), rows, plan.getAscending());
+    }
+  }
+
+  /**
+   * Ranks several keys together in an outdated view, as a round of reads does. Each must have its
+   * present count, also in the ranks of the others.
+   */
+  private void checkRound(RangeView view, ViewReads reads, List<KeyRow> rows, boolean ascending) {
+    List<KeyRow> wanted =
+        new ArrayList<>(rows.stream().filter(any -> random.nextBoolean()).toList());
+    Collections.shuffle(wanted, random);
+    List<ByteString> keys = wanted.stream().map(KeyRow::getKey).toList();
+    List<KeyRow> found =
+        reads.rows(view, ImmutableList.<ByteString>builder().add(UNKNOWN_KEY).addAll(keys).build());
+    if (found != null) {
+      assertThat(found.stream().map(row -> row.toBuilder().clearSlot().build()).toList())
+          .isEqualTo(wanted);
+    }
+    List<KeyRow> ranked = new ArrayList<>(wanted);
+    view.ranking().select(ALL_ROWS, any -> true).getGroups(0).getRowsList().stream()
+        .filter(row -> !keys.contains(row.getKey()))
+        .forEach(ranked::add);
+    ranked.sort(RowOrder.of(ascending));
+    boolean equalTies = random.nextBoolean();
+    RowSelection.Builder round =
+        RowSelection.newBuilder().setAllCurrent(true).setEqualTies(equalTies);
+    (found == null ? wanted : found).forEach(row -> round.addProbesBuilder().setRow(row));
+
+    ScanGroup group = view.ranking().rows(round.build(), any -> true);
+
+    assertThat(group.getKeys()).isEqualTo(ranked.size());
+    for (int i = 0; i < wanted.size(); i++) {
+      KeyRow own = wanted.get(i);
+      assertThat(group.getPositions(i).getBefore())
+          .as("rows before %s in a round of %s", own, wanted)
+          .isEqualTo(
+              Iterables.indexOf(
+                  ranked, row -> equalTies ? row.getValue() == own.getValue() : row.equals(own)));
     }
   }
 
