@@ -7,7 +7,7 @@ import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_DEADLINE, MAX_TIMER } from "./options.js";
-import type { Anomalies, Count, Query, QueryParameters, Ranking, Result } from "./queries.js";
+import type { Anomalies, Count, Query, QueryParameters, Ranking, Ranks, Result } from "./queries.js";
 import type { Quota, QuotaDecision, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
 import { backoff, type Request, Transport } from "./transport.js";
@@ -177,6 +177,13 @@ export class Client {
     return this.#get(metric, "ranks", { ...options, key });
   }
 
+  /** Returns up to 1,000 keys in `items`, in the given order, each with its `rank` among all keys. */
+  ranks(metric: string, keys: readonly string[], options?: QueryOptions): Promise<Ranks>;
+  async ranks(metric: string, keys: readonly string[], options?: QueryOptions): Promise<Omit<Result, "items">> {
+    const none: Ranks = { items: [] };
+    return keys.length === 0 ? none : this.query({ ...options, metric, ranks_of: keys });
+  }
+
   /** Returns a page of the ranking in `items`, and a `next_page_token` unless it is the last. */
   ranking(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
   ranking(metric: string, options?: RankingOptions): Promise<Result>;
@@ -300,6 +307,10 @@ export class Client {
         const { document, error, retryable, retryAfter } = await this.#transport.send(request, cancellation.signal);
         if (!error) {
           return document as Result;
+        }
+        if (error.message.includes("ranks_of: unknown field")) {
+          const message = "the server is too old for the ranks of several keys. Upgrade its aggregators";
+          throw new TallyringError("UPGRADE_REQUIRED", message);
         }
         if (!retryable) {
           throw error;

@@ -47,6 +47,7 @@ export interface Query extends QueryParameters {
   metric?: string;
   key?: List;
   rank_of?: string;
+  ranks_of?: List;
   trending?: boolean;
   anomalies?: boolean;
   cohorts?: boolean;
@@ -133,6 +134,11 @@ export interface Result extends Row {
 /** The result of a ranking of keys that is not grouped. */
 export interface Ranking extends Result {
   items: Item[];
+}
+
+/** The ranks of several keys, in the order of the request. A key that is not ranked has rank 0. */
+export interface Ranks extends Omit<Result, "items"> {
+  items: (Omit<Row, "id"> & { key: string; rank: number })[];
 }
 
 /** The unusual hours or days. A drop has a negative score. */

@@ -67,6 +67,23 @@ test("an empty list of keys ranks nothing, and a long one is sent in a body", as
   );
 });
 
+test("the ranks of any number of keys are one query", async (t) => {
+  const server = await fakeServer(t);
+  const { client } = connect(t, server);
+  assert.deepEqual(await client.ranks("m", []), { items: [] });
+  await client.ranks("m", ["a,b"], { ties: "equal" });
+  assert.deepEqual(
+    server.requests.map(({ body }) => body),
+    [{ metric: "m", ranks_of: ["a,b"], ties: "equal" }],
+  );
+});
+
+test("a server without the ranks of several keys needs an upgrade", async (t) => {
+  const message = "ranks_of: unknown field (expected: metric, key)";
+  const server = await fakeServer(t, [respond(400, { reason: "BAD_PARAMETER", message })]);
+  await assert.rejects(connect(t, server).client.ranks("m", ["a", "b"]), { reason: "UPGRADE_REQUIRED" });
+});
+
 test("the CommonJS build sends requests", async (t) => {
   const { Client } = createRequire(import.meta.url)("../dist/cjs/index.js");
   const server = await fakeServer(t, [respond(200, { total: "7" })]);

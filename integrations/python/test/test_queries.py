@@ -58,6 +58,22 @@ class QueryTest(ClientTestCase):
             [query | {"by": "key", "k": 1000}, query | {"page_size": 5}],
         )
 
+    def test_the_ranks_of_any_number_of_keys_are_one_query(self):
+        client = self.client()
+        self.assertEqual(asyncio.run(client.aio.ranks("m", []))["items"], [])
+        client.ranks("m", ["a,b"], ties="equal")
+        self.assertEqual(
+            [request.body for request in self.server.requests],
+            [{"metric": "m", "ranks_of": ["a,b"], "ties": "equal"}],
+        )
+
+    def test_a_server_without_the_ranks_of_several_keys_needs_an_upgrade(self):
+        message = "ranks_of: unknown field (expected: metric, key)"
+        self.server.script += [(400, {"reason": "BAD_PARAMETER", "message": message})]
+        with self.assertRaises(TallyringError) as raised:
+            self.client().ranks("m", ["a", "b"])
+        self.assertEqual(raised.exception.reason, "UPGRADE_REQUIRED")
+
     def test_bodies_have_exact_numbers(self):
         client = self.client(namespace="shop")
         minimum = Decimal("-92233720368547758.07")

@@ -25,6 +25,7 @@ class Row(TypedDict, total=False):
     """A key, label value or time step of a result. The query decides which fields it has."""
 
     id: str
+    key: str
     value: str
     values: dict[str, str]
     start: str
@@ -115,6 +116,14 @@ class Queries(ABC, Generic[R, D]):
     ) -> R:
         """Returns a key's `rank`."""
         return self._of(metric, "ranks", {"key": key, **parameters}, timeout)
+
+    def ranks(
+        self, metric: str, keys: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
+    ) -> R:
+        """Returns up to 1,000 keys as `items`, in the given order, each with its global `rank`."""
+        if not keys:
+            return cast("R", self._return({"items": []}))
+        return self.query(metric=metric, ranks_of=keys, timeout=timeout, **parameters)
 
     def ranking(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns one page of the ranking as `items`, and the `next_page_token`."""

@@ -35,6 +35,14 @@ final class QueryCommandsTest {
   }
 
   @Test
+  void theRanksOfSeveralKeysFailIfTheServerIgnoresThem() {
+    Shell.Outcome outcome = run("rank a b --output csv");
+
+    assertThat(outcome.out()).isEmpty();
+    assertThat(outcome.err()).contains("too old for the ranks of several keys");
+  }
+
+  @Test
   void optionsBecomeTheQuery() {
     run(
         "top --where country=DE --where device!=phone --prefix /b -k 3 --order asc --keys --require-complete --start 2026-11-01");

@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import com.google.protobuf.ByteString;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -122,12 +123,15 @@ public final class Query {
 
   /** Reads only these keys, 1 to 10,000. */
   public Query keys(Collection<String> keys) {
+    return with(request.toBuilder().clearKeys().addAllKeys(encoded(keys)));
+  }
+
+  private static List<ByteString> encoded(Collection<String> keys) {
     // The API reads an empty list as all keys.
     Arguments.reject(
         ErrorReason.ERROR_REASON_BAD_SIZE,
         keys.isEmpty() ? "keys: none (expected: at least 1)" : null);
-    return with(
-        request.toBuilder().clearKeys().addAllKeys(keys.stream().map(Arguments::key).toList()));
+    return keys.stream().map(Arguments::key).toList();
   }
 
   /** Groups by at most one label, and by {@code hour_of_day} or {@code weekday}. */
@@ -243,6 +247,20 @@ public final class Query {
   /** Returns a key and 0 to 100 rows on each side of it, instead of the top keys. */
   public Query rankOf(String key, int neighbors) {
     return with(request.toBuilder().setRankOf(Arguments.key(key)).setNeighbors(neighbors));
+  }
+
+  /** See {@link #ranksOf(Collection)}. */
+  public Query ranksOf(String... keys) {
+    return ranksOf(List.of(keys));
+  }
+
+  /**
+   * Returns 1 to 1,000 keys in the given order, each with its rank among all keys, or with rank 0
+   * if it has none. Excludes {@link #rankOf}, {@link #by} and steps. Servers before 0.8.0 cause
+   * UPGRADE_REQUIRED.
+   */
+  public Query ranksOf(Collection<String> keys) {
+    return with(request.toBuilder().clearRanksOf().addAllRanksOf(encoded(keys)));
   }
 
   /**

@@ -29,20 +29,21 @@ final class QueryCalls {
   }
 
   private QueryResult result(QueryResponse response) {
-    if ((request.getExpected() || request.hasAnomalies()) && !response.getExpected()) {
-      throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "the server is too old for usual counts. Upgrade its aggregators");
-    }
-    if ((request.getZeros() && !response.getZeros())
-        || request.getAnyOrder() != response.getAnyOrder()
-        || request.getOffset() != response.getOffset()) {
-      throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "the server is too old for Query."
-              + (request.getZeros() ? "zeros" : request.getAnyOrder() ? "anyOrder" : "offset")
-              + "(). Upgrade its aggregators");
-    }
+    rejectIfIgnored(
+        "usual counts",
+        (request.getExpected() || request.hasAnomalies()) && !response.getExpected());
+    rejectIfIgnored("Query.ranksOf()", request.getRanksOfCount() > 0 && !response.getRanksOf());
+    rejectIfIgnored("Query.zeros()", request.getZeros() && !response.getZeros());
+    rejectIfIgnored("Query.anyOrder()", request.getAnyOrder() != response.getAnyOrder());
+    rejectIfIgnored("Query.offset()", request.getOffset() != response.getOffset());
     return new QueryResult(response, request.getIncludeList());
+  }
+
+  private static void rejectIfIgnored(String feature, boolean ignored) {
+    if (ignored) {
+      throw TallyringException.definite(
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "the server is too old for " + feature + ". Upgrade its aggregators");
+    }
   }
 }

@@ -105,6 +105,10 @@ final class TallyringClientTest {
 
       // The fake ignores zeros, as a server of an earlier release does.
       assertThatThrownBy(() -> client.query(query.zeros())).hasMessageContaining("too old");
+      assertThatThrownBy(() -> client.query(query.ranksOf("a", "b")))
+          .isInstanceOfSatisfying(
+              TallyringException.class,
+              old -> assertThat(old.reason()).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
       assertThatThrownBy(client.watch(query.zeros(), result -> {}).ended()::join)
           .hasMessageContaining("too old");
     }

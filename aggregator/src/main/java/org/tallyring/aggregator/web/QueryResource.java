@@ -76,7 +76,7 @@ final class QueryResource {
     if (elements.stream()
             .anyMatch(
                 element -> !element.isValueNode() || element.isNull() || element.asText().isEmpty())
-        || (elements.isEmpty() && name.equals("key"))) {
+        || (elements.isEmpty() && (name.equals("key") || name.equals("ranks_of")))) {
       throw Parameters.bad(
           name,
           value
@@ -190,14 +190,16 @@ final class QueryResource {
     return keyed(context, QueryForm.RANK, namespace, metric);
   }
 
-  /** The rank of the key in the parameter {@code key}. */
+  /** The rank of each key in the parameter {@code key}. */
   @Get(KEYED + "/ranks$")
   @PermissionOf("TopKService/GetRank")
   public CompletableFuture<HttpResponse> rankOfParameter(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       @Param("metric") String metric) {
-    return keyed(PathKey.fromQuery(context), QueryForm.RANK, namespace, metric);
+    return PathKey.isRepeated(context)
+        ? run(context, QueryForm.RANK, namespace, metric, List.of("key"))
+        : keyed(PathKey.fromQuery(context), QueryForm.RANK, namespace, metric);
   }
 
   /** The series of a key. */

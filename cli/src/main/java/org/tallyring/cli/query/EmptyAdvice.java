@@ -38,7 +38,7 @@ final class EmptyAdvice {
                   ? "nothing was counted in this time; check the key and the filters"
                   : "no step is unusual; a lower --min-score lists more");
     }
-    boolean ranksKeys = result.has(Dimension.Kind.KIND_KEY) && request.getRankOf().isEmpty();
+    boolean ranksKeys = result.has(Dimension.Kind.KIND_KEY) && !RequestChecks.hasRanks(request);
     if (ranksKeys
         ? !result.leaves().isEmpty()
         : (root.getCount() != 0 || root.getKeys() > 0 || (result.hasValues() && root.hasCount()))) {

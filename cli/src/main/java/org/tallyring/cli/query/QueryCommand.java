@@ -92,19 +92,19 @@ public abstract class QueryCommand implements Callable<Integer> {
 
   /** Fails if the server has ignored an option. */
   static QueryResponse requireSupported(QueryRequest request, QueryResponse response) {
-    if (RequestChecks.hasExpected(request) && !response.getExpected()) {
-      throw CliException.failed("the server is too old for usual counts. Upgrade its aggregators");
-    }
-    if ((request.getZeros() && !response.getZeros())
-        || request.getAnyOrder() != response.getAnyOrder()
-        || request.getOffset() != response.getOffset()) {
-      throw CliException.failed(
-          "the server is too old for "
-              + (request.getZeros()
-                  ? "--zeros"
-                  : request.getAnyOrder() ? "--order any" : "--offset")
-              + ". Upgrade its aggregators");
-    }
+    rejectIfIgnored("usual counts", RequestChecks.hasExpected(request) && !response.getExpected());
+    rejectIfIgnored(
+        "the ranks of several keys", request.getRanksOfCount() > 0 && !response.getRanksOf());
+    rejectIfIgnored("--zeros", request.getZeros() && !response.getZeros());
+    rejectIfIgnored("--order any", request.getAnyOrder() != response.getAnyOrder());
+    rejectIfIgnored("--offset", request.getOffset() != response.getOffset());
     return response;
+  }
+
+  private static void rejectIfIgnored(String feature, boolean ignored) {
+    if (ignored) {
+      throw CliException.failed(
+          "the server is too old for " + feature + ". Upgrade its aggregators");
+    }
   }
 }

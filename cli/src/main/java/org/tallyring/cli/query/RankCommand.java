@@ -1,8 +1,12 @@
 package org.tallyring.cli.query;
 
 import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.output.Console;
+import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.Command;
@@ -11,13 +15,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "rank",
     description = {
-      "Shows the rank of a key among all keys.",
+      "Shows the ranks of keys among all keys.",
       "Not available for heavy_hitters metrics, which do not hold every key."
     },
     footer = {
       "",
       "Examples:",
       "  tally rank sku-17",
+      "  tally rank sku-17 sku-4 sku-9",
       "  tally rank sku-17 --neighbors 3 --output tsv",
       "  tally rank sku-17 --window day --at current --compare week",
       "  tally rank sku-17 --metric views --by country",
@@ -25,8 +30,14 @@ import picocli.CommandLine.Parameters;
     })
 public final class RankCommand extends QueryCommand {
 
-  @Parameters(paramLabel = "KEY", description = "The key.")
-  private String key = "";
+  @Parameters(
+      paramLabel = "KEY",
+      arity = "1..*",
+      description =
+          "The keys, at most "
+              + Limits.RANKED_KEYS
+              + ". Several keys exclude --neighbors, --by and --step.")
+  private List<String> keys = List.of();
 
   public RankCommand(Console console) {
     super(console, QueryForm.RANK);
@@ -34,6 +45,12 @@ public final class RankCommand extends QueryCommand {
 
   @Override
   QueryRequest.Builder request() {
-    return options.parse(options.values(), ByteString.copyFrom(NameArguments.key(key)));
+    Map<String, List<String>> values = new HashMap<>(options.values());
+    if (keys.size() == 1) {
+      return options.parse(values, ByteString.copyFrom(NameArguments.key(keys.get(0))));
+    }
+    keys.forEach(NameArguments::key);
+    values.put("key", keys);
+    return options.parse(values, ByteString.EMPTY);
   }
 }

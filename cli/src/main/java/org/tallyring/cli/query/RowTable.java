@@ -37,7 +37,8 @@ final class RowTable {
     // The rank of a key has its comparison in a sentence. A series marks each expired point.
     compared =
         result.isCompared() && !result.isRank() && (!ranked || result.response().hasCompared());
-    hasShare = result.isBreakdown() || (ranked && compared && !result.hasValues());
+    boolean hasTotal = !result.hasValues() && result.request().getRanksOfCount() == 0;
+    hasShare = result.isBreakdown() || (ranked && compared && hasTotal);
   }
 
   static TextTable of(Result result) {

@@ -31,7 +31,7 @@ public enum QueryForm {
   /** The count of one key. */
   COUNT(
       "window last at align start end where by include score compare k order zeros ties neighbors"),
-  /** The rank of one key. */
+  /** The rank of one key, or the ranks of the keys in the parameter {@code key}. */
   RANK(
       "window last at align start end where prefix contains search by step include score compare order zeros ties neighbors"),
   /** A page of the whole ranking. */
@@ -51,11 +51,11 @@ public enum QueryForm {
   FUNNEL("steps order window last at align start end where prefix contains search"),
   /** Any query. */
   QUERY(
-      "metric key window last at align start end where prefix contains search filter_scope by step include score keys compare k order zeros ties rank_of neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
+      "metric key window last at align start end where prefix contains search filter_scope by step include score keys compare k order zeros ties rank_of ranks_of neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
 
   /** The parameters that may be given more than once. */
   public static final ImmutableSet<String> REPEATABLE =
-      ImmutableSet.of("where", "include", "by", "key", "steps");
+      ImmutableSet.of("where", "include", "by", "key", "ranks_of", "steps");
 
   private static final Duration DEFAULT_SERIES_LENGTH = Duration.ofDays(1);
 
@@ -101,7 +101,7 @@ public enum QueryForm {
           request.addKeys(key);
         }
       }
-      case RANK -> request.setRankOf(key);
+      case RANK -> request.setRankOf(key).addAllRanksOf(request.getKeysList()).clearKeys();
       case RANKING -> {
         if (!request.hasPageSize()) {
           request.setPageSize(QueryValidator.DEFAULT_PAGE_SIZE);

@@ -85,6 +85,7 @@ final class QueryParameters {
     number("offset", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + Integer.MAX_VALUE)
         .ifPresent(request::setOffset);
     bytes("rank_of").ifPresent(request::setRankOf);
+    all("ranks_of").forEach(key -> request.addRanksOf(ByteString.copyFromUtf8(key)));
     number("neighbors", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + RequestChecks.MAX_NEIGHBORS)
         .ifPresent(request::setNeighbors);
     if (text("page_size").equals(Optional.of(CompleteRanking.ALL))) {

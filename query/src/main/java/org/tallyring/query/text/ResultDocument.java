@@ -142,7 +142,7 @@ public final class ResultDocument {
       rank(document, root, compared);
       return;
     }
-    if (RequestChecks.isPaged(request)) {
+    if (RequestChecks.isPaged(request) || request.getRanksOfCount() > 0) {
       document.put("total", narrowToInt(root.getKeys()));
     } else if (response.hasTotalCount() && !request.hasTrend()) {
       document.put("total_count", amounts.of(response.getTotalCount()));
@@ -151,7 +151,7 @@ public final class ResultDocument {
       document.put("keys", narrowToInt(root.getKeys()));
     }
     if (compared != null) {
-      if (response.getCompared().hasTotalCount()) {
+      if (response.getCompared().hasTotalCount() && request.getRanksOfCount() == 0) {
         compared.put("total_count", amounts.of(response.getCompared().getTotalCount()));
       }
       if (request.getCountKeys()) {
@@ -249,7 +249,7 @@ public final class ResultDocument {
 
   private Map<String, @Nullable Object> item(QueryRow row) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-    fields.put("id", row.getKey().toStringUtf8());
+    fields.put(request.getRanksOfCount() > 0 ? "key" : "id", row.getKey().toStringUtf8());
     fields.put("count", amounts.of(row));
     fields.put("rank", narrowToInt(row.getRank()));
     measures(fields, row);

@@ -15,6 +15,7 @@ import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ import org.tallyring.client.QueryResult;
 import org.tallyring.client.QueryWatch;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.systemtests.chaos.ReadsAfterWrites;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.Scrape;
@@ -187,6 +189,46 @@ final class DifferentialIT {
             .orElseThrow();
     findings.check("CLI", ranking, ExpectedDocument.of(warehouse, ranking), surfaces.cli(ranking));
     findings.assertNone();
+  }
+
+  @Test
+  void ranksOfSeveralKeysEqualSqlAndTheirOwnQueries() {
+    Surfaces surfaces = new Surfaces(cluster);
+    Random random = new Random(SEED);
+    List<QuerySpec> queries =
+        generate(SEED + 2)
+            .filter(query -> query.is("rank") && !query.has("by") && !query.has("step"))
+            .limit(QUERIES / 14)
+            .toList();
+    Findings findings = new Findings();
+    for (QuerySpec query : queries) {
+      SeveralRanks ranks = SeveralRanks.draw(query, random);
+      Map<String, Map<String, Object>> expected = new HashMap<>();
+      for (QuerySpec own : ranks.ownQueries()) {
+        Map<String, Object> document = ExpectedDocument.of(warehouse, own);
+        expected.put(own.key(), document);
+        findings.check("GET", own, document, surfaces.get(own));
+      }
+      Map<String, Object> all = ranks.combine(expected);
+      QuerySpec ranking = ranks.ranking();
+      Query built = JavaQueries.of(ranking).ranksOf(ranks.keys());
+      Map.of(
+              "GET", surfaces.getRanks(ranking, ranks.keys()),
+              "POST", surfaces.postRanks(ranking, ranks.keys()),
+              "Java", JavaQueries.document(built, client(query).query(built)))
+          .forEach(
+              (surface, actual) ->
+                  findings.check(surface + " " + ranks.keys(), ranking, all, actual));
+    }
+    findings.assertNone();
+  }
+
+  @Test
+  void combinedReadsSeeAcknowledgedWrites() {
+    try (TallyringClient client =
+        create("board", Map.of("name", "board", "metrics", List.of("points")))) {
+      new ReadsAfterWrites("points", SEED).check(client, /* severalKeys= */ true);
+    }
   }
 
   @Test

@@ -28,7 +28,7 @@ final class JavaQueries {
         query
             .window(spec.time().selection())
             .where(spec.where().stream().map(Where::text).toArray(String[]::new));
-    if (spec.isRank()) {
+    if (spec.isRank() && !spec.key().isEmpty()) {
       query = query.rankOf(spec.key(), spec.number("neighbors", 0));
     } else if (!spec.key().isEmpty()) {
       query = query.keys(spec.key());
@@ -37,7 +37,7 @@ final class JavaQueries {
       query =
           query.trending(
               minCount.movePointRight(spec.shop().scale(spec.metric())).longValueExact());
-    } else if (spec.ranksKeys() && !spec.has("by")) {
+    } else if (spec.ranksKeys() && !spec.isRank() && !spec.has("by")) {
       query = query.rankKeys();
     }
     for (String name : spec.options().keySet()) {

@@ -45,6 +45,19 @@ record Surfaces(Standalone cluster) {
     return first;
   }
 
+  /** The ranks of several keys, for a rank query without a key. */
+  JsonNode getRanks(QuerySpec query, List<String> keys) {
+    String named = keys.stream().map(key -> "&key=" + encode(key)).collect(Collectors.joining());
+    return cluster.api().get(path(query) + named).body();
+  }
+
+  /** The same through the general route. */
+  JsonNode postRanks(QuerySpec query, List<String> keys) {
+    ObjectNode body = Documents.JSON.createObjectNode();
+    keys.forEach(body.withArrayProperty("ranks_of")::add);
+    return post(query, body);
+  }
+
   private static String path(QuerySpec query) {
     String route =
         switch (query.command()) {
@@ -69,7 +82,10 @@ record Surfaces(Standalone cluster) {
 
   /** The general route, with the defaults of the query's command spelled out. */
   JsonNode post(QuerySpec query) {
-    ObjectNode body = Documents.JSON.createObjectNode();
+    return post(query, Documents.JSON.createObjectNode());
+  }
+
+  private JsonNode post(QuerySpec query, ObjectNode body) {
     query.time().parameters().forEach(body::put);
     query.options().forEach(body::put);
     query.where().forEach(filter -> body.withArrayProperty("where").add(filter.text()));

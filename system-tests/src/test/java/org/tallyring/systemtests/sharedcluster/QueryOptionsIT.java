@@ -317,9 +317,40 @@ final class QueryOptionsIT {
     assertThat(top.path("total_count").asLong()).isEqualTo(3);
   }
 
-  private static void replay(String namespace, String name, String key, String delta) {
+  @Test
+  void case161ReturnsTheGlobalRanksOfFriends() {
+    Path points = caseFile("report-161-global-ranks-of-friends/points.csv");
+    cluster
+        .tally()
+        .replay(points, "case161", "--metric", "points", "--key", "player", "--delta", "points")
+        .assertSuccess();
+    String ranks = "case161/metrics/points/ranks?";
+
+    JsonNode friends = get(ranks + "key=bob&key=dee");
+
+    assertThat(friends.path("items"))
+        .hasToString(
+            "[{\"key\":\"bob\",\"count\":70,\"rank\":2},{\"key\":\"dee\",\"count\":50,\"rank\":4}]");
+    assertThat(friends.path("total").asInt()).isEqualTo(4);
+    assertThat(cluster.tally().succeed("rank dee eve bob --namespace case161 --output csv").lines())
+        .containsExactly("rank,key,count", "4,dee,50", "0,eve,0", "2,bob,70");
+    assertThat(get(ranks + "key=bob").path("rank").asInt()).isEqualTo(2);
+    assertThat(get(ranks + "key=bob;key=dee").path("id").asText()).isEqualTo("bob;key=dee");
+    assertThat(
+            cluster.api().get("/v1/namespaces/" + ranks + "key=bob&key=dee&neighbors=1").status())
+        .isEqualTo(400);
+    assertThat(cluster.api().post("/v1/namespaces/case161/query", "{\"ranks_of\":[]}").status())
+        .isEqualTo(400);
+  }
+
+  private static Path caseFile(String name) {
     Path file = BuildPaths.data().resolveSibling("cases").resolve(name);
     assumeTrue(Files.exists(file), () -> "optional test data is absent: " + file);
+    return file;
+  }
+
+  private static void replay(String namespace, String name, String key, String delta) {
+    Path file = caseFile(name);
     cluster
         .tally()
         .replay(file, namespace, "--key", key, "--time", "time", "--delta", delta)

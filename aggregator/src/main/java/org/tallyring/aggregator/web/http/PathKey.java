@@ -2,6 +2,7 @@ package org.tallyring.aggregator.web.http;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.ServiceRequestContextWrapper;
 import io.grpc.StatusRuntimeException;
@@ -82,6 +83,11 @@ public final class PathKey {
   /** Whether the request has a {@code key} parameter, even a malformed one. */
   public static boolean isInQuery(ServiceRequestContext context) {
     return context.queryParams().contains(PARAMETER);
+  }
+
+  /** Whether the request has several {@code key} parameters. A semicolon does not separate them. */
+  public static boolean isRepeated(ServiceRequestContext context) {
+    return QueryParams.fromQueryString(context.query(), false).getAll(PARAMETER).size() > 1;
   }
 
   /** Converts a query value to a path segment, with every byte percent-encoded. */
