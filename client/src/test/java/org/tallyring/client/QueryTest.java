@@ -55,6 +55,7 @@ final class QueryTest {
                 .ascending()
                 .equalTies(),
             VIEWS.score("buys/views").comparePrevious().rankOf("a", 1).page(5, "token").trending(),
+            VIEWS.ranksOf("a", "b"),
             VIEWS.expected().anomalies(5),
             Query.cohorts("views", CalendarPeriod.WEEK),
             Query.funnel("views", "buys").anyOrder())
