@@ -31,6 +31,7 @@ public final class SmallReads {
           && query.getStep() == Window.WINDOW_UNSPECIFIED
           && query.getKeysCount() <= MAX_KEYS
           && query.getNeighbors() <= MAX_NEIGHBORS
+          && query.getRanksOfCount() == 0
           && (query.getKeysCount() > 0 || !query.getRankOf().isEmpty());
     }
     return request instanceof ScanRequest scan
