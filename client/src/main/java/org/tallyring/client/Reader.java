@@ -294,7 +294,7 @@ final class Reader implements AutoCloseable {
 
   /**
    * Any server can serve any key. The first key's owner comes first, which saves a hop for a single
-   * key.
+   * key. The shards of one process count as one, so that their reads share a round.
    */
   private List<String> shardsFor(ByteString key) {
     ClusterTopology topology = feed.current();
@@ -305,7 +305,7 @@ final class Reader implements AutoCloseable {
     Collection<String> addresses = new LinkedHashSet<>();
     long hash = new KeyHash(namespace).hash(key.toByteArray());
     String owner =
-        topology.addressOf(topology.range(topology.rangeTable().rangeOf(hash)).getOwner());
+        topology.entryAddressOf(topology.range(topology.rangeTable().rangeOf(hash)).getOwner());
     if (owner != null) {
       addresses.add(owner);
     }

@@ -4,14 +4,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A load of {@link CostsRun}. */
 enum CostRow {
-  CLIENT_COUNT("count", "ZSCORE"),
-  CLIENT_RANK("rank", "ZREVRANK"),
-  CLIENT_BOARDS("rank in one of 20 countries", "ZREVRANK"),
   COUNT("count of a key, us", null),
   RANK("rank of a key, us", null),
   RECORD("`Record` of one increment, us", null),
   WRITES("1,000 labelled writes/s, cores", null),
-  IDLE("no traffic, 12 s later, cores", null);
+  IDLE("no traffic, 12 s later, cores", null),
+  CLIENT_COUNT("count", "ZSCORE"),
+  CLIENT_RANK("rank", "ZREVRANK"),
+  CLIENT_BOARDS("rank in one of 20 countries", "ZREVRANK");
 
   final String title;
 

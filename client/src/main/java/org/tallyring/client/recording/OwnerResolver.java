@@ -39,10 +39,10 @@ final class OwnerResolver {
       return suggested;
     }
     hint = null;
-    String address = cluster.addressForBatchesOf(range.getOwner());
+    String address = cluster.entryAddressOf(range.getOwner());
     if (address == null) {
       // The owner is gone. Its assigned successor responds with a retry delay.
-      address = cluster.addressForBatchesOf(range.getAssigned());
+      address = cluster.entryAddressOf(range.getAssigned());
     }
     return address == null ? null : new Route(address, range.getEpoch());
   }

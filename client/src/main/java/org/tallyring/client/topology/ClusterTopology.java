@@ -94,8 +94,8 @@ public final class ClusterTopology {
     return addresses.get(shardId);
   }
 
-  /** The address that receives the batches for a shard's ranges; null if the shard is not alive. */
-  public @Nullable String addressForBatchesOf(String shardId) {
+  /** The address that receives the calls for a shard's ranges; null if the shard is not alive. */
+  public @Nullable String entryAddressOf(String shardId) {
     String own = addressOf(shardId);
     return own != null && message.getOneProcess() ? message.getShards(0).getAddress() : own;
   }

@@ -9,7 +9,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,8 +43,10 @@ public final class RoundChannels {
 
   private record Route(String address, String method) {}
 
+  private record Read(Route route, RoundMember<?, ?> call) {}
+
   private final Scheduler scheduler;
-  private final Rounds<Route, RoundMember<?, ?>> rounds;
+  private final Rounds<String, Read> rounds;
   private final Set<Route> suspended = ConcurrentHashMap.newKeySet();
 
   /** See {@link Rounds#Rounds}. */
@@ -59,7 +64,8 @@ public final class RoundChannels {
         return options.getDeadline() != null
                 && METHODS.contains(String.valueOf(method.getBareMethodName()))
                 && (suspended.isEmpty() || !suspended.contains(route))
-            ? new RoundMember<>(channel, method, options, read -> rounds.add(route, read))
+            ? new RoundMember<>(
+                channel, method, options, read -> rounds.add(route.method(), new Read(route, read)))
             : channel.newCall(method, options);
       }
 
@@ -70,8 +76,20 @@ public final class RoundChannels {
     };
   }
 
-  private CompletableFuture<?> start(Route route, List<RoundMember<?, ?>> reads) {
-    return reads.size() == 1 ? reads.get(0).goAlone() : new Round(route, reads).start();
+  /**
+   * The calls to all servers leave together. With a queue for each server, most callers would
+   * arrive just after their round has left, and the rounds would be half as large.
+   */
+  private CompletableFuture<?> start(String method, List<Read> reads) {
+    Map<Route, List<RoundMember<?, ?>>> byServer = new HashMap<>();
+    for (Read read : reads) {
+      byServer.computeIfAbsent(read.route(), absent -> new ArrayList<>()).add(read.call());
+    }
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    byServer.forEach(
+        (route, own) ->
+            calls.add(own.size() == 1 ? own.get(0).goAlone() : new Round(route, own).start()));
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
   }
 
   /** The call that carries several reads. */

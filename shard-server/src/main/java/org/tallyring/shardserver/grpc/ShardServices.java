@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.AuditInterceptor;
 import org.tallyring.access.AuthInterceptor;
@@ -53,7 +54,7 @@ public final class ShardServices implements AutoCloseable {
 
   private final HealthStatusManager health = new HealthStatusManager();
   private final String shardId;
-  private final BatchRouter router;
+  private final ShardRouting routing;
   private final DirectMethods directMethods;
   private final TopologyEndpoint topology;
   private final RangeEndpoint rangeEndpoint;
@@ -89,7 +90,8 @@ public final class ShardServices implements AutoCloseable {
       ServerSecurity security,
       InFlightCalls calls) {
     shardId = routing.shard.id();
-    router = routing.router;
+    this.routing = routing;
+    BatchRouter router = routing.router;
     RangeTable table = routing.shard.table();
     ShardRanges ranges = routing.ranges;
     ClusterWatch watch = routing.watch;
@@ -199,7 +201,10 @@ public final class ShardServices implements AutoCloseable {
 
   /** Registers the shards of this process, including this one. */
   public void setColocated(List<ShardServices> neighbours) {
-    router.setColocated(neighbours.stream().map(each -> each.router).toList());
+    routing.router.setColocated(neighbours.stream().map(each -> each.routing.router).toList());
+    routing.fanOut.setColocated(
+        neighbours.stream()
+            .collect(Collectors.toMap(each -> each.shardId, each -> each.routing.ranges)));
     topology.setColocated(neighbours.stream().map(each -> each.shardId).toList());
   }
 

@@ -37,6 +37,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.query.merge.ScanMerge;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
@@ -78,6 +79,7 @@ public final class ShardFanOut {
   private final RangeOwners owners;
   private final PeerChannels peers;
   private final BiConsumer<Runnable, Duration> schedule;
+  private volatile Map<String, ShardRanges> colocated = Map.of();
 
   public ShardFanOut(
       RangeTable table,
@@ -95,6 +97,11 @@ public final class ShardFanOut {
         };
   }
 
+  /** Registers the shards of this process by id, including this one, to be read without a call. */
+  public void setColocated(Map<String, ShardRanges> shards) {
+    colocated = shards;
+  }
+
   public List<Integer> allRanges() {
     return IntStream.range(0, table.rangeCount()).boxed().toList();
   }
@@ -109,14 +116,24 @@ public final class ShardFanOut {
   /** Reads those of the ranges that this shard serves. */
   public <R> CompletableFuture<Result<R>> local(
       Collection<Integer> rangeIds, BiFunction<Integer, RangeEngine, R> read) {
-    return localParts(rangeIds, read).thenApply(Result::new);
+    return parts(List.of(ranges), rangeIds, read).thenApply(Result::new);
   }
 
+  /** Reads those of the ranges that a shard of this process serves. */
   <R> CompletableFuture<List<Part<R>>> localParts(
       Collection<Integer> rangeIds, BiFunction<Integer, RangeEngine, R> read) {
+    return parts(colocated.isEmpty() ? List.of(ranges) : colocated.values(), rangeIds, read);
+  }
+
+  private static <R> CompletableFuture<List<Part<R>>> parts(
+      Collection<ShardRanges> shards,
+      Collection<Integer> rangeIds,
+      BiFunction<Integer, RangeEngine, R> read) {
+    List<RangeHandle> found = new ArrayList<>();
+    shards.forEach(shard -> rangeIds.forEach(id -> shard.find(id).ifPresent(found::add)));
     List<Part<R>> parts = new ArrayList<>();
     return RangeFanOut.<R, List<Part<R>>>fromEach(
-        rangeIds.stream().flatMap(id -> ranges.find(id).stream()).toList(),
+        found,
         range -> range.read(engine -> read.apply(range.rangeId(), engine)),
         (range, response) -> parts.add(new Part<>(response, List.of(range.rangeId()))),
         () -> parts);
@@ -197,6 +214,7 @@ public final class ShardFanOut {
       for (int id : wanted) {
         owners
             .peerServing(id)
+            .filter(peer -> strict || !colocated.containsKey(peer.getId()))
             .ifPresent(peer -> byPeer.computeIfAbsent(peer, absent -> new ArrayList<>()).add(id));
       }
       CompletableFuture<List<Part<R>>> found = read.local().apply(missing);

@@ -160,8 +160,8 @@ public final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * Connects the shards of one process. Each then accepts increments for all their ranges without
-   * an RPC, so clients send one message instead of one per shard.
+   * Connects the shards of one process. Each then accepts increments and lookups for all their
+   * ranges without an RPC, so clients send one message instead of one per shard.
    *
    * @param neighbours shards with the same cluster, clock and access rules
    */
