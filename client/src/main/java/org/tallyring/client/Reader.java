@@ -30,7 +30,6 @@ import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
@@ -309,7 +308,7 @@ final class Reader implements AutoCloseable {
     if (owner != null) {
       addresses.add(owner);
     }
-    topology.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
+    topology.shards().forEach(shard -> addresses.add(shard.getAddress()));
     addresses.addAll(feed.seeds());
     return List.copyOf(addresses);
   }

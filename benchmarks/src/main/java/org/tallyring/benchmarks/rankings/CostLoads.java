@@ -40,8 +40,8 @@ final class CostLoads implements AutoCloseable {
   private static final int STUB_CALLERS = 20;
   private static final Duration IDLE_DELAY = Duration.ofSeconds(12);
 
-  /** Servers whose JIT compilers use less are warm. */
-  private static final double WARM_JIT_CORES = 0.05;
+  /** The servers and the callers are warm once their JIT compilers use less. */
+  private static final double WARM_JIT_CORES = 0.06;
 
   private final Collection<Long> pids;
   private final Events events;
@@ -198,10 +198,13 @@ final class CostLoads implements AutoCloseable {
   }
 
   private Sample sample(CostRow row, DoubleSupplier load) {
+    List<Long> self = List.of(ProcessHandle.current().pid());
+    ServerCpu ownStart = ServerCpu.of(self);
     ServerCpu start = ServerCpu.of(pids);
     double rate = load.getAsDouble();
     ServerCpu end = ServerCpu.of(pids);
-    Sample sample = new Sample(rate, end.coresSince(start), end.jitCoresSince(start));
+    double jit = end.jitCoresSince(start) + ServerCpu.of(self).jitCoresSince(ownStart);
+    Sample sample = new Sample(rate, end.coresSince(start), jit);
     System.err.printf(
         Locale.ROOT,
         "%s: %,.0f calls/s, %.3f cores, and %.2f for JIT%n",

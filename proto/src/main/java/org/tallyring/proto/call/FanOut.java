@@ -1,5 +1,6 @@
 package org.tallyring.proto.call;
 
+import com.google.common.collect.Lists;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -35,15 +36,17 @@ public abstract class FanOut<R> {
      */
     public Result(List<Part<R>> candidates) {
       for (Part<R> part : candidates) {
-        if (part.ranges().stream().noneMatch(ranges::get)) {
+        BitSet own = new BitSet();
+        part.ranges().forEach(own::set);
+        if (!own.intersects(ranges)) {
           parts.add(part);
-          part.ranges().forEach(ranges::set);
+          ranges.or(own);
         }
       }
     }
 
     public List<R> responses() {
-      return parts.stream().map(Part::response).toList();
+      return Lists.transform(parts, Part::response);
     }
 
     public List<Integer> ranges() {
@@ -98,7 +101,8 @@ public abstract class FanOut<R> {
     Result<R> combined = new Result<>(candidates);
     boolean valid = !mustRestart(newest, combined.parts.size() < candidates.size());
     result = valid ? combined : new Result<>(List.of());
-    missing = wanted.stream().filter(id -> !result.ranges.get(id)).toList();
+    missing = new ArrayList<>(wanted);
+    missing.removeIf(result.ranges::get);
     return valid;
   }
 

@@ -94,9 +94,12 @@ public final class Namespaces {
 
   /** Finds a metric by name. */
   public static Optional<MetricDefinition> metric(NamespaceDefinition namespace, String name) {
-    return namespace.getMetricsList().stream()
-        .filter(each -> each.getName().equals(name))
-        .findAny();
+    for (MetricDefinition metric : namespace.getMetricsList()) {
+      if (metric.getName().equals(name)) {
+        return Optional.of(metric);
+      }
+    }
+    return Optional.empty();
   }
 
   /** The scale of a metric; 0 if the namespace has no such metric. */

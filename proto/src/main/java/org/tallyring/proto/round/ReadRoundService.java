@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -29,6 +30,9 @@ import org.tallyring.proto.v1.ReadRoundServiceGrpc;
 /** Serves rounds of reads with the methods of a shard or an aggregator. Never blocks. */
 public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServiceImplBase {
   private static final long DEFAULT_TIMEOUT_SECONDS = 10;
+
+  /** How long an outcome waits for the others of its round. */
+  static final Duration MAX_DELAY = Duration.ofMillis(5);
 
   private final DirectMethods methods;
   private final BiConsumer<String, Object> authorize;
@@ -134,7 +138,7 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
       synchronized (this) {
         started = true;
         if (unsent.getOutcomesCount() > 0) {
-          writer.schedule(this::flush, Rounds.MAX_WAIT);
+          writer.schedule(this::flush, MAX_DELAY);
         }
       }
     }
@@ -153,7 +157,7 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
           flush();
           writer.execute(call::onCompleted);
         } else if (started && unsent.getOutcomesCount() == 1) {
-          writer.schedule(this::flush, Rounds.MAX_WAIT);
+          writer.schedule(this::flush, MAX_DELAY);
         }
       }
     }

@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.tallyring.proto.v1.ReadOutcome;
 import org.tallyring.proto.v1.ReadRoundRequest;
 import org.tallyring.proto.v1.ReadRoundResponse;
 import org.tallyring.proto.v1.ReadRoundServiceGrpc;
@@ -29,7 +28,8 @@ import org.tallyring.proto.v1.ReadRoundServiceGrpc;
  * ordinary call. Thread-safe.
  */
 public final class RoundChannels {
-  private static final Set<String> METHODS = Set.of("GetCounts", "GetRank", "Query", "Scan");
+  private static final String COUNTS = "GetCounts";
+  private static final Set<String> METHODS = Set.of(COUNTS, "GetRank", "Query", "Scan");
 
   /** How long reads go alone after a server or a proxy has rejected a round. */
   static final Duration SUSPENSION = Duration.ofSeconds(10);
@@ -140,20 +140,35 @@ public final class RoundChannels {
       return ended;
     }
 
+    /**
+     * Lets the next round leave, even if some reads are much slower than the others. A round of
+     * counts is cheap, so it leaves first, and the server works on it while these callers are
+     * woken. A round of ranks visits every range, so it waits for those of the callers that return
+     * at once.
+     */
     @Override
     public void onMessage(ReadRoundResponse response) {
-      for (ReadOutcome outcome : response.getOutcomesList()) {
-        reads.get(outcome.getIndex()).end(outcome);
+      if (route.method().endsWith(COUNTS)) {
+        ended.complete(null);
       }
+      scheduler.execute(
+          () -> {
+            response.getOutcomesList().forEach(each -> reads.get(each.getIndex()).end(each));
+            scheduler.execute(() -> ended.complete(null));
+          });
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      scheduler.execute(() -> endRemaining(status, trailers));
+    }
+
+    private void endRemaining(Status status, Metadata trailers) {
       boolean shared = SHARED_FAILURES.contains(status.getCode());
       if (!status.isOk() && !shared && suspended.add(route)) {
         scheduler.schedule(() -> suspended.remove(route), SUSPENSION);
       }
-      ended.complete(null);
+      scheduler.execute(() -> ended.complete(null));
       for (RoundMember<?, ?> read : reads) {
         if (shared) {
           read.fail(status, trailers);

@@ -20,10 +20,10 @@ import java.util.function.BiFunction;
  */
 public final class Rounds<K, C> {
   /** The most calls in a round. If more are waiting, several rounds leave together. */
-  static final int MAX_CALLS = 128;
+  public static final int MAX_CALLS = 128;
 
   /** The longest that a slow round, or a distant server, delays the next round. */
-  static final Duration MAX_WAIT = Duration.ofMillis(5);
+  static final Duration MAX_WAIT = Duration.ofMillis(20);
 
   private final Scheduler scheduler;
   private final BiFunction<K, List<C>, CompletableFuture<?>> start;
@@ -85,7 +85,7 @@ public final class Rounds<K, C> {
       // Otherwise other threads could keep this one in an endless recursion.
       scheduler.schedule(leaveNext, Duration.ZERO);
     } else {
-      var unused = ended.whenComplete((done, failure) -> scheduler.execute(leaveNext));
+      var unused = ended.whenComplete((done, failure) -> leaveNext.run());
     }
   }
 }

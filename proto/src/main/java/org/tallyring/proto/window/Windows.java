@@ -1,6 +1,5 @@
 package org.tallyring.proto.window;
 
-import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 import org.tallyring.proto.v1.Window;
@@ -35,9 +34,12 @@ public final class Windows {
 
   /** Returns the calendar period of a window; empty for all other values. */
   public static Optional<CalendarPeriod> period(Window window) {
-    return Arrays.stream(CalendarPeriod.values())
-        .filter(period -> window(period) == window)
-        .findFirst();
+    for (CalendarPeriod period : CalendarPeriod.values()) {
+      if (window(period) == window) {
+        return Optional.of(period);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the name used in parameters and documents, such as {@code hour}. */

@@ -211,8 +211,19 @@ final class RoundChannelsTest {
     var beside = read("a");
     turn();
     var later = read("a");
-    loop.advance(Rounds.MAX_WAIT);
+    loop.advance(ReadRoundService.MAX_DELAY);
     assertThat(countOf(beside)).isZero();
+    assertThat(countOf(later)).isZero();
+    assertThat(slow).isNotDone();
+  }
+
+  @Test
+  void aSilentRoundDelaysTheNextOnlyBriefly() throws ExecutionException {
+    var unused = hold("slow");
+    var slow = read("slow");
+    turn();
+    var later = read("a");
+    loop.advance(Rounds.MAX_WAIT);
     assertThat(countOf(later)).isZero();
     assertThat(slow).isNotDone();
   }

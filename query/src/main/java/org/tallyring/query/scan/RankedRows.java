@@ -215,25 +215,40 @@ final class RankedRows {
   }
 
   /** Compares rows with one that need not be among them: negative for those that rank before it. */
-  private IntUnaryOperator comparedWith(KeyRow pivot, boolean onlyValue) {
+  private IntUnaryOperator comparedWith(KeyRow pivot) {
     byte[] key = pivot.getKey().toByteArray();
-    return row -> {
-      int byValue = RowOrder.compare(plan.getAscending(), values[row], pivot.getValue());
-      if (byValue != 0 || onlyValue) {
-        return byValue;
-      }
-      int byTime = Long.compare(tieMillis(row), pivot.getTimeMillis());
-      return byTime != 0 ? byTime : keys.compare(slots[row], key);
-    };
+    return row -> compare(row, pivot, key, false);
   }
 
-  /** The number of rows that rank before a pivot. */
+  private int compare(int row, KeyRow pivot, byte[] key, boolean onlyValue) {
+    int byValue = RowOrder.compare(plan.getAscending(), values[row], pivot.getValue());
+    if (byValue != 0 || onlyValue) {
+      return byValue;
+    }
+    int byTime = Long.compare(tieMillis(row), pivot.getTimeMillis());
+    return byTime != 0 ? byTime : keys.compare(slots[row], key);
+  }
+
+  /**
+   * The number of rows that rank before a pivot. Every rank does this in every range, so it avoids
+   * the indirect calls of {@link #endOfPrefix}.
+   */
   int countBefore(KeyRow pivot, boolean onlyValue) {
     if (size() == 0) {
       return 0;
     }
-    IntUnaryOperator side = comparedWith(pivot, onlyValue);
-    return endOfPrefix(sort(), 0, row -> side.applyAsInt(row) < 0);
+    byte[] key = pivot.getKey().toByteArray();
+    int[] order = sort();
+    int low = 0;
+    for (int high = order.length; low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (compare(order[middle], pivot, key, onlyValue) < 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 
   /** The index of the first row that fails a test which holds for a prefix. */
@@ -257,7 +272,7 @@ final class RankedRows {
    * @param direction 1 for the rows after it, -1 for those before it
    */
   IntStream nearest(@Nullable KeyRow pivot, int direction, int limit, IntPredicate visible) {
-    IntUnaryOperator side = pivot == null ? row -> 1 : comparedWith(pivot, false);
+    IntUnaryOperator side = pivot == null ? row -> 1 : comparedWith(pivot);
     int[] order = pivot != null || passes.incrementAndGet() > PASSES_PER_SORT ? sort() : sorted;
     if (order != null) {
       int first =

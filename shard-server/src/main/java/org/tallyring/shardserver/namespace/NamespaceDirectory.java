@@ -92,9 +92,7 @@ public final class NamespaceDirectory {
 
   /** The base resolution of an existing metric, in the namespace's calendar. */
   public static BucketWidth bucketWidth(NamespaceDefinition namespace, String metric) {
-    return namespace.getMetricsList().stream()
-        .filter(each -> each.getName().equals(metric))
-        .findFirst()
+    return Namespaces.metric(namespace, metric)
         .map(Namespaces::bucketWidth)
         .orElseThrow()
         .in(Namespaces.calendar(namespace));

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.read;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
 import java.time.InstantSource;
@@ -202,6 +203,9 @@ public final class CountsReader {
   }
 
   private static QueryCountsResponse merge(FanOut.Result<QueryCountsResponse> found) {
+    if (found.responses().size() == 1) {
+      return found.responses().get(0);
+    }
     QueryCountsResponse.Builder merged = QueryCountsResponse.newBuilder();
     found.responses().forEach(merged::mergeFrom);
     return merged.build();
@@ -220,13 +224,10 @@ public final class CountsReader {
     for (KeyCount count : found.getCountsList()) {
       counts.put(count.getKey(), count);
     }
-    QualityMessages.label(label, ranges.stream().map(RangeRevision::getQuality).toList());
+    QualityMessages.label(label, Lists.transform(ranges, RangeRevision::getQuality));
+    ranges.forEach(range -> label.setRevision(label.getRevision() + range.getRevision()));
     GetCountsResponse.Builder response =
-        GetCountsResponse.newBuilder()
-            .setLabel(
-                label
-                    .setRangesIncluded(ranges.size())
-                    .setRevision(ranges.stream().mapToLong(RangeRevision::getRevision).sum()));
+        GetCountsResponse.newBuilder().setLabel(label.setRangesIncluded(ranges.size()));
     for (ByteString key : request.getKeysList()) {
       KeyCount count = counts.get(key);
       if (count != null) {

@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,8 +108,12 @@ public final class ShardFanOut {
   /** Groups the keys by range, preserving their order. */
   Map<Integer, List<ByteString>> byRange(NamespaceDefinition namespace, List<ByteString> keys) {
     KeyHash hash = new KeyHash(namespace.getName());
-    return keys.stream()
-        .collect(Collectors.groupingBy(key -> table.rangeOf(hash.hash(key.toByteArray()))));
+    Map<Integer, List<ByteString>> grouped = new HashMap<>();
+    for (ByteString key : keys) {
+      int range = table.rangeOf(hash.hash(key.toByteArray()));
+      grouped.computeIfAbsent(range, absent -> new ArrayList<>()).add(key);
+    }
+    return grouped;
   }
 
   /** Reads those of the ranges that this shard serves. */

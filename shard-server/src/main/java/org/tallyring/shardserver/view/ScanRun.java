@@ -1,16 +1,18 @@
 package org.tallyring.shardserver.view;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,7 +22,6 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.round.Rounds;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -73,8 +75,8 @@ final class ScanRun {
   /** Selecting this many rows of a range costs less than passing the work to the pool. */
   private static final int MAX_INLINE_ROWS = 16;
 
-  /** A probe without neighbors is only a binary search. This is a full round of ranks. */
-  private static final int MAX_INLINE_PROBES = 128;
+  /** A probe without neighbors is only a binary search. */
+  private static final int MAX_INLINE_PROBES = Rounds.MAX_CALLS;
 
   private final RangeScans shard;
   private final NamespaceDefinition namespace;
@@ -82,7 +84,10 @@ final class ScanRun {
   private final ScanRequest request;
   private final BooleanSupplier cancelled;
   private final Scan scan;
-  private final Map<ByteString, Integer> rangesOfKeys = new ConcurrentHashMap<>();
+
+  /** The keys that are looked up or probed. */
+  private final Map<Integer, Set<ByteString>> keysByRange = new HashMap<>();
+
   private final ScanMerge merge;
   private final long startNanos = System.nanoTime();
   private final AtomicLong workNanos = new AtomicLong();
@@ -102,6 +107,15 @@ final class ScanRun {
     uid = namespace.getUid();
     scan = new Scan(request.getPlan(), Namespaces.calendar(namespace));
     merge = new ScanMerge(request);
+    KeyHash hash = new KeyHash(namespace.getName());
+    for (ByteString key :
+        request.getRowOnly()
+            ? request.getPlan().getKeysList()
+            : Lists.transform(
+                request.getRows().getProbesList(), probe -> probe.getRow().getKey())) {
+      int range = shard.table.rangeOf(hash.hash(key.toByteArray()));
+      keysByRange.computeIfAbsent(range, absent -> new HashSet<>()).add(key);
+    }
   }
 
   CompletableFuture<ScanResponse> start() {
@@ -247,18 +261,16 @@ final class ScanRun {
 
   private void planLookups(IntPredicate isWanted) {
     Views.View view = shard.views.find(namespace, scan.plan().toBuilder().clearKeys().build());
-    Map<Integer, List<ByteString>> keys =
-        scan.plan().getKeysList().stream().collect(Collectors.groupingBy(this::rangeOf));
     for (RangeHandle range : shard.ranges.all()) {
       if (isWanted.test(range.rangeId())) {
-        List<ByteString> own = keys.getOrDefault(range.rangeId(), List.of());
-        pending.add(() -> view == null ? evaluate(range, null, 1) : lookUp(range, view, own));
+        pending.add(() -> view == null ? evaluate(range, null, 1) : lookUp(range, view));
       }
     }
   }
 
   /** Reads the present rows of keys from a view and its changes, without freezing any bucket. */
-  private CompletableFuture<?> lookUp(RangeHandle range, Views.View view, List<ByteString> keys) {
+  private CompletableFuture<?> lookUp(RangeHandle range, Views.View view) {
+    List<ByteString> keys = List.copyOf(keysOf(range.rangeId()));
     Function<RangeEngine, Optional<ScanResponse>> read =
         engine -> {
           Views.Part part = reusable(range, view);
@@ -404,18 +416,11 @@ final class ScanRun {
   }
 
   private Predicate<ByteString> inRange(int rangeId) {
-    return key -> rangeOf(key) == rangeId;
+    return keysOf(rangeId)::contains;
   }
 
-  /** Every range asks about every probe, so each key is hashed only once. */
-  private int rangeOf(ByteString key) {
-    Integer known = rangesOfKeys.get(key);
-    return known != null ? known : rangesOfKeys.computeIfAbsent(key, this::hashToRange);
-  }
-
-  /** Ranges are read concurrently, so they cannot share a hasher. */
-  private int hashToRange(ByteString key) {
-    return shard.table.rangeOf(new KeyHash(namespace.getName()).hash(key.toByteArray()));
+  private Set<ByteString> keysOf(int rangeId) {
+    return keysByRange.getOrDefault(rangeId, Set.of());
   }
 
   private void onPool(Runnable task) {

@@ -227,7 +227,8 @@ public final class KeyStore {
 
   /** As {@link #compare(int, int)}, with any bytes. */
   public int compare(int slot, byte[] other) {
-    for (int index = 0; index < WORDS && length(slot) <= MAX_SHORT; index++) {
+    int words = length(slot) <= MAX_SHORT ? WORDS : 0;
+    for (int index = 0; index < words; index++) {
       int order = Long.compareUnsigned(wordOf(slot, index), word(other, 0, other.length, index));
       if (order != 0) {
         return order;

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.state;
 
 import static org.tallyring.shardserver.engine.slot.CountQuality.NOTHING_MISSING;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.util.Collection;
 import java.util.List;
@@ -145,7 +146,7 @@ public final class MetricReads {
     List<SlotCounts> compact =
         covering.size() > 1 && !metric.hasGaps() ? BucketSum.of(buckets, interval) : null;
     return LayeredCounts.combine(
-        compact != null ? compact : covering.stream().map(BucketCounts::counts).toList());
+        compact != null ? compact : List.copyOf(Lists.transform(covering, BucketCounts::counts)));
   }
 
   /** The counts of an interval if a sliding window's hits serve it; otherwise null. */
