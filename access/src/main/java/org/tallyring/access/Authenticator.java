@@ -1,5 +1,8 @@
 package org.tallyring.access;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.security.cert.Certificate;
@@ -39,6 +42,10 @@ public final class Authenticator {
   private static final Logger log = LoggerFactory.getLogger(Authenticator.class);
 
   private static final String BEARER = "Bearer ";
+
+  /** Parsing is slow, and every call between servers has the certificate of its connection. */
+  private static final LoadingCache<X509Certificate, List<String>> CERTIFICATE_NAMES =
+      CacheBuilder.newBuilder().weakKeys().build(CacheLoader.from(Authenticator::names));
 
   private final @Nullable CallerFile file;
   private final Map<String, Caller> builtInCallers;
@@ -222,7 +229,7 @@ public final class Authenticator {
   }
 
   private Optional<Caller> ofCertificate(X509Certificate certificate) {
-    return names(certificate).stream()
+    return CERTIFICATE_NAMES.getUnchecked(certificate).stream()
         .map(name -> callers.get(CallerLine.ofCertificate(name)))
         .filter(Objects::nonNull)
         .findFirst();

@@ -59,7 +59,7 @@ public final class CostsRun implements Callable<Integer> {
   private int seconds = 5;
 
   @Option(names = "--warm-up", description = "The longest warm-up of a row, in seconds.")
-  private int warmUp = 60;
+  private int warmUp = 70;
 
   @Option(names = "--redis-server", description = "The Redis program.")
   private String redisServer = "redis-server";

@@ -227,11 +227,15 @@ public final class KeyStore {
 
   /** As {@link #compare(int, int)}, with any bytes. */
   public int compare(int slot, byte[] other) {
-    int words = length(slot) <= MAX_SHORT ? WORDS : 0;
+    long[] page = pages[slot >>> PAGE_BITS];
+    int at = (slot & PAGE_MASK) * WORDS;
+    // Only the first word of a long key is in its page.
+    int words = page[at + 2] == LONG_KEY ? 1 : WORDS;
     for (int index = 0; index < words; index++) {
-      int order = Long.compareUnsigned(wordOf(slot, index), word(other, 0, other.length, index));
-      if (order != 0) {
-        return order;
+      long own = index < WORDS - 1 ? page[at + index] : page[at + index] & ~0xFFL;
+      long others = word(other, 0, other.length, index);
+      if (own != others) {
+        return Long.compareUnsigned(own, others);
       }
     }
     return Arrays.compareUnsigned(get(slot), other);
