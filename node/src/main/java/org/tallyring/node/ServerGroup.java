@@ -71,6 +71,7 @@ public final class ServerGroup implements AutoCloseable {
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private final CompletableFuture<PrometheusMeterRegistry> metrics;
   private @Nullable CompletableFuture<AggregatorServer> aggregator;
+  private @Nullable EnsembleZooKeeper voter;
   private volatile @Nullable RegisteredBookies bookies;
   private volatile @Nullable Exception closeFailure;
   private volatile BooleanSupplier repairing = () -> false;
@@ -116,6 +117,7 @@ public final class ServerGroup implements AutoCloseable {
             settings.peers(),
             settings.clientTls(),
             settings.quorumTls());
+    voter = server;
     failWith(closeOnStop(server).stopped());
     checks.add(() -> StorageHealth.of(server));
     return server.serving();
@@ -161,6 +163,9 @@ public final class ServerGroup implements AutoCloseable {
     journals.register(metrics());
     ShardServer shard = startShard(settings.server(), coordination, journals);
     checks.add(shard::health);
+    if (voter != null) {
+      shard.listenToVoterLinks(voter::followLinks);
+    }
     return shard;
   }
 

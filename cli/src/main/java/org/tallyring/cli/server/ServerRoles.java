@@ -142,7 +142,10 @@ public final class ServerRoles implements Roles {
                   voter,
                   RoleSettings.of(bookie, bookieListen),
                   RoleSettings.of(
-                      shard, shardListen, security, new NodeRoles(bookie.id(), voter.isPresent())),
+                      shard,
+                      shardListen,
+                      security,
+                      new NodeRoles(bookie.id(), voter.map(ZooKeeperSettings::id).orElse(0))),
                   metrics ->
                       RoleSettings.of(
                           aggregator, aggregatorListen, security, servers.clock(), metrics),

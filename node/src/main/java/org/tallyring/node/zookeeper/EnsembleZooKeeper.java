@@ -1,5 +1,7 @@
 package org.tallyring.node.zookeeper;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -10,13 +12,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
+import org.apache.zookeeper.server.ZooKeeperServer;
+import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
+import org.apache.zookeeper.server.quorum.Follower;
+import org.apache.zookeeper.server.quorum.FollowerZooKeeperServer;
+import org.apache.zookeeper.server.quorum.LeavingFollower;
 import org.apache.zookeeper.server.quorum.MultipleAddresses;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
@@ -24,13 +32,19 @@ import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig.ConfigException;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.apache.zookeeper.util.ServiceUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.tallyring.proto.file.DurableFiles;
+import org.tallyring.shardserver.coordination.curator.ServerProbe;
 
 /**
  * Runs one server of a ZooKeeper ensemble in this JVM. It serves clients while it is part of a
  * quorum. At most one can run per JVM.
  */
 public final class EnsembleZooKeeper implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(EnsembleZooKeeper.class);
 
   /**
    * ZooKeeper's syncLimit: how long a follower waits for a silent leader before it drops its
@@ -72,6 +86,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private volatile boolean closing;
   private volatile boolean inQuorum;
 
+  /** Null before the start. */
+  private volatile @Nullable Peer peer;
+
+  /** Null while it serves no clients. */
+  private volatile @Nullable ZooKeeperServer active;
+
   /** ZooKeeper's main class, with a peer that reports its state. */
   private final class Main extends QuorumPeerMain {
     @Override
@@ -83,12 +103,42 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private final class Peer extends QuorumPeer {
     private final long createdAt = System.nanoTime();
 
+    /** Confined to the peer's thread. */
+    private long leftQuorumAt = createdAt;
+
     private Peer() throws SaslException {}
 
     @Override
     public synchronized void start() {
       super.start();
+      peer = this;
       started.complete(null);
+    }
+
+    @Override
+    protected Follower makeFollower(FileTxnSnapLog transactions) throws IOException {
+      return new LeavingFollower(this, transactions);
+    }
+
+    @Override
+    public void setZooKeeperServer(@Nullable ZooKeeperServer server) {
+      active = server;
+      super.setZooKeeperServer(server);
+    }
+
+    private AvoidingElection election() {
+      return (AvoidingElection) makeLEStrategy();
+    }
+
+    private void leaveAvoidedLeader() {
+      if (follower instanceof LeavingFollower following) {
+        long leaderId = getCurrentVote().getId();
+        if (election().avoids(leaderId)) {
+          log.warn(
+              "Leaving ZooKeeper's leader, voter {}: the link to its node is broken", leaderId);
+          new Thread(following::leave, "leave-leader").start();
+        }
+      }
     }
 
     /** Only a leader reads this, to bind it. */
@@ -137,8 +187,18 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     @Override
     public void setZabState(ZabState state) {
       super.setZabState(state);
+      if (inQuorum && state != ZabState.BROADCAST) {
+        leftQuorumAt = System.nanoTime();
+      }
       inQuorum = state == ZabState.BROADCAST;
-      if (state == ZabState.BROADCAST) {
+      if (state == ZabState.DISCOVERY) {
+        // The link may have broken since the vote.
+        leaveAvoidedLeader();
+      } else if (state == ZabState.BROADCAST) {
+        log.info(
+            "ZooKeeper's leader is voter {}, after {} ms without a quorum",
+            getCurrentVote().getId(),
+            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - leftQuorumAt));
         // A leader has just taken a snapshot.
         if (follower != null && !serving.isDone()) {
           supersedeEarlierLogs();
@@ -228,6 +288,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       throw new IOException(e.getCause());
     }
     server.files.start();
+    peers.stream()
+        .filter(peer -> peer.id() == id)
+        .forEach(self -> ServerProbe.addLocal(self.host(), port, server::status));
     return server;
   }
 
@@ -313,6 +376,30 @@ public final class EnsembleZooKeeper implements AutoCloseable {
                   + " directory while the other servers have a quorum",
               failure));
     }
+  }
+
+  /** What the command {@code srvr} would report. */
+  private ServerProbe.Status status() {
+    ZooKeeperServer server = active;
+    if (server == null || !server.isRunning()) {
+      return ServerProbe.Status.UNAVAILABLE;
+    }
+    return server instanceof FollowerZooKeeperServer
+        ? ServerProbe.Status.FOLLOWING
+        : ServerProbe.Status.SERVING;
+  }
+
+  /**
+   * Makes this server avoid the leaders that its node cannot work with; see {@link
+   * AvoidingElection}. It avoids none unless the sound links connect it to a majority.
+   *
+   * @param sound whether the link to the node of each other server works, by server id. It omits
+   *     the servers whose nodes are not known to run
+   */
+  public void followLinks(Map<Integer, Boolean> sound) {
+    Peer running = requireNonNull(peer);
+    running.election().followLinks(sound);
+    running.leaveAvoidedLeader();
   }
 
   /** Completes when the server first serves clients. */

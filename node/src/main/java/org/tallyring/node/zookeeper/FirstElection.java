@@ -18,7 +18,7 @@ import org.apache.zookeeper.server.quorum.Vote;
  * would elect each other, and then truncate the log of the only server that has every write. A
  * server that joins a running quorum does not wait, and neither does any later election.
  */
-final class FirstElection extends ReconnectingElection {
+final class FirstElection extends AvoidingElection {
 
   private static final Duration GRACE = Duration.ofSeconds(10);
 

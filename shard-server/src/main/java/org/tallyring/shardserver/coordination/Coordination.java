@@ -35,6 +35,11 @@ public interface Coordination extends AutoCloseable {
 
   SessionState sessionState();
 
+  /** Whether the service responds. A session can count as connected for seconds after it stops. */
+  default boolean isResponsive() {
+    return sessionState() == SessionState.CONNECTED;
+  }
+
   /** Checks whether each configured server is in a quorum. Needs no session, and never fails. */
   CompletableFuture<Map<String, Boolean>> probeServers();
 

@@ -73,6 +73,10 @@ final class FailureDetector {
     timedOut = false;
   }
 
+  long respondedAt() {
+    return respondedAt;
+  }
+
   /** Records a failed connection attempt. Before its first response, the peer may be starting. */
   void refused() {
     exited = hasResponded;

@@ -142,6 +142,10 @@ final class PeerLink {
     return isSuspected() ? Optional.of(Kind.KIND_SILENT) : Optional.empty();
   }
 
+  long respondedAt() {
+    return detector.respondedAt();
+  }
+
   boolean hasSent() {
     return hasSent;
   }

@@ -122,15 +122,17 @@ final class PeerLinks {
 
   /**
    * The incarnations of the monitored shards that should count as failed: those that are silent,
-   * and those that are unfit. A vote against a shard that responds begins only if this shard is
+   * lack ZooKeeper or are unfit. A vote against a shard that responds begins only if this shard is
    * sure that the others would do better.
    *
+   * @param uncoordinated the incarnations of the shards that have lost ZooKeeper
    * @param reachesBookies whether this shard has just reached enough bookies itself
    */
-  List<Long> votes(Set<String> unfit, BooleanSupplier reachesBookies) {
+  List<Long> votes(Set<String> unfit, Set<Long> uncoordinated, BooleanSupplier reachesBookies) {
     List<Long> next = new ArrayList<>();
     for (Member peer : monitored) {
       if (link(peer).isSuspected()
+          || uncoordinated.contains(peer.getIncarnation())
           || (unfit.contains(peer.getId())
               && (votes.contains(peer.getIncarnation())
                   || (areSoundWithout(unfit)
@@ -140,6 +142,13 @@ final class PeerLinks {
     }
     votes = List.copyOf(next);
     return votes;
+  }
+
+  /** The shards of the last votes by id, each with the time of its last response. */
+  Map<String, Long> votedAgainst() {
+    return monitored.stream()
+        .filter(peer -> votes.contains(peer.getIncarnation()))
+        .collect(Collectors.toMap(Member::getId, peer -> link(peer).respondedAt()));
   }
 
   private boolean areSoundWithout(Set<String> unfit) {

@@ -4,7 +4,9 @@ import com.google.common.base.Throwables;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -12,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,7 +24,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.LinkFault;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterView;
-import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.Suspicions;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.journal.RangeJournals;
@@ -60,7 +63,7 @@ public final class PeerMonitor implements AutoCloseable {
       boolean slowDisk) {}
 
   private final String shardId;
-  private final ClusterWatch watch;
+  private final Coordination coordination;
   private final Peers calls;
   private final RangeJournals journals;
   private final BooleanSupplier slowDisk;
@@ -72,6 +75,10 @@ public final class PeerMonitor implements AutoCloseable {
   private final PeerLinks links;
 
   private final LinkHistory history = new LinkHistory();
+  private final CoordinationLosses coordinationLosses = new CoordinationLosses();
+  private final FailoverTimeline timeline = new FailoverTimeline();
+  private Consumer<Map<Integer, Boolean>> voterListener = sound -> {};
+  private Map<Integer, Boolean> voterLinks = Map.of();
   private SortedMap<String, Member> registered = Collections.emptySortedMap();
   private Set<String> addresses = Set.of();
   private List<Member> monitored = List.of();
@@ -89,14 +96,14 @@ public final class PeerMonitor implements AutoCloseable {
 
   public PeerMonitor(
       String shardId,
-      ClusterWatch watch,
+      Coordination coordination,
       Peers calls,
       RangeJournals journals,
       BooleanSupplier slowDisk,
       Duration timeout,
       Environment environment) {
     this.shardId = shardId;
-    this.watch = watch;
+    this.coordination = coordination;
     this.calls = calls;
     this.journals = journals;
     this.slowDisk = slowDisk;
@@ -134,6 +141,15 @@ public final class PeerMonitor implements AutoCloseable {
         .setSlowDisk(current.slowDisk);
   }
 
+  /**
+   * Reports whether the link to each other node with a ZooKeeper server works, by that server's id,
+   * now and after each change. The listener must not block.
+   */
+  public synchronized void listenToVoterLinks(Consumer<Map<Integer, Boolean>> listener) {
+    voterListener = listener;
+    listener.accept(voterLinks);
+  }
+
   /** Whether it monitors several shards, and all of them are late. */
   public boolean areAllPeersLate() {
     return allLate;
@@ -158,7 +174,7 @@ public final class PeerMonitor implements AutoCloseable {
   }
 
   private ClusterView followMembers() {
-    ClusterView view = watch.view();
+    ClusterView view = coordination.watch().view();
     SortedMap<String, Member> previous = registered;
     registered = view.registered();
     if (!registered.equals(previous)) {
@@ -190,10 +206,14 @@ public final class PeerMonitor implements AutoCloseable {
     return calls
         .heartbeat(member)
         .thenAccept(
-            millis -> {
+            response -> {
               Duration roundTrip = Duration.ofNanos(environment.nanos() - sentAt);
+              coordinationLosses.responded(
+                  member.getIncarnation(), response.getLacksCoordination());
               if (roundTrip.compareTo(MAX_ROUND_TRIP) <= 0) {
-                environment.clock().vote(member.getId(), millis + roundTrip.toMillis() / 2);
+                environment
+                    .clock()
+                    .vote(member.getId(), response.getNowMillis() + roundTrip.toMillis() / 2);
               }
             });
   }
@@ -231,7 +251,16 @@ public final class PeerMonitor implements AutoCloseable {
             .collect(Collectors.toSet());
     long now = environment.nanos();
     List<LinkFault> faults = links.check(now, calls.checkCalls(addresses), complainers);
-    List<Long> votes = links.votes(reported.unfit(), journals::reachesBookies);
+    boolean coordinated = coordination.isResponsive();
+    List<Long> votes =
+        links.votes(
+            reported.unfit(),
+            coordinationLosses.check(monitored, coordinated),
+            journals::reachesBookies);
+    reportVoterLinks(view);
+    timeline
+        .follow(now, links.votedAgainst(), coordination.sessionState(), view)
+        .ifPresent(line -> log.info("{}: {}", shardId, line));
     allLate = links.areAllLate();
     allSilent = links.areAllSilent();
     for (Member member : monitored) {
@@ -261,6 +290,23 @@ public final class PeerMonitor implements AutoCloseable {
       logChanges(next);
     }
     return next;
+  }
+
+  private void reportVoterLinks(ClusterView view) {
+    Map<Integer, Boolean> sound = new HashMap<>();
+    for (Member peer : registered.values()) {
+      if (peer.getVoterId() > 0 && !peer.getId().equals(shardId)) {
+        // A link without heartbeats shows little, so the peer's monitors decide too.
+        sound.put(
+            peer.getVoterId(),
+            links.link(peer).fault().isEmpty()
+                && (monitored.contains(peer) || view.members().containsKey(peer.getId())));
+      }
+    }
+    if (!sound.equals(voterLinks)) {
+      voterLinks = Map.copyOf(sound);
+      voterListener.accept(voterLinks);
+    }
   }
 
   private void send(PeerLink link, Supplier<CompletableFuture<?>> heartbeat) {
@@ -307,7 +353,7 @@ public final class PeerMonitor implements AutoCloseable {
       }
     }
     return findings.votes.contains(peer.getIncarnation())
-        ? "cannot work with another shard or with the bookies; see tally status"
+        ? "cannot work with another shard, the bookies or ZooKeeper; see tally status"
         : "";
   }
 

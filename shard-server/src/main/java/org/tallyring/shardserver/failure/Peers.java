@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.ownership.term.HandOffRequests;
 
@@ -13,10 +14,10 @@ public interface Peers {
   HandOffRequests handOffs();
 
   /**
-   * Returns the peer's wall clock. Fails with the root cause {@link java.net.ConnectException} if
-   * the peer's port is closed.
+   * Returns the peer's wall clock, and whether it reaches ZooKeeper. Fails with the root cause
+   * {@link java.net.ConnectException} if the peer's port is closed.
    */
-  CompletableFuture<Long> heartbeat(Member peer);
+  CompletableFuture<TellTimeResponse> heartbeat(Member peer);
 
   /**
    * Runs one periodic check of the calls other than heartbeats, and returns those of the addresses

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
@@ -80,6 +81,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final RuleMonitor rules;
   private final WebhookGateway webhooks;
   private final ShardClock clock;
+  private final BooleanSupplier coordinated;
   private final Executor executor;
   private final Set<ForwardedBatches> forwarded = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
@@ -97,6 +99,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       RuleMonitor rules,
       WebhookGateway webhooks,
       ShardClock clock,
+      BooleanSupplier coordinated,
       Executor executor) {
     this.ranges = ranges;
     this.counts = counts;
@@ -111,6 +114,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     this.rules = rules;
     this.webhooks = webhooks;
     this.clock = clock;
+    this.coordinated = coordinated;
     this.executor = executor;
   }
 
@@ -126,7 +130,11 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> call) {
-    call.onNext(TellTimeResponse.newBuilder().setNowMillis(clock.wall().millis()).build());
+    call.onNext(
+        TellTimeResponse.newBuilder()
+            .setNowMillis(clock.wall().millis())
+            .setLacksCoordination(!coordinated.getAsBoolean())
+            .build());
     call.onCompleted();
   }
 

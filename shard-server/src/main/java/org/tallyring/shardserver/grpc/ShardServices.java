@@ -142,6 +142,7 @@ public final class ShardServices implements AutoCloseable {
             rules,
             routing.webhooks(),
             clock,
+            routing.coordination::isResponsive,
             routing.scheduler);
     audit =
         security.audit() == null

@@ -40,7 +40,7 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
   }
 
   @Override
-  public CompletableFuture<Long> heartbeat(Member peer) {
+  public CompletableFuture<TellTimeResponse> heartbeat(Member peer) {
     return tellTime(heartbeats, peer.getAddress())
         .whenComplete(
             (time, failure) -> {
@@ -49,8 +49,7 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
                   && Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED) {
                 heartbeats.disconnect(peer.getAddress());
               }
-            })
-        .thenApply(TellTimeResponse::getNowMillis);
+            });
   }
 
   @Override

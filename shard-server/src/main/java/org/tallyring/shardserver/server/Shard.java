@@ -105,7 +105,7 @@ public final class Shard implements AutoCloseable {
     monitor =
         new PeerMonitor(
             id,
-            watch,
+            coordination,
             peers,
             journals,
             () -> diskProblem().isPresent(),
@@ -207,6 +207,10 @@ public final class Shard implements AutoCloseable {
   /** Describes the disk of the bookie in this process, if it is slow. */
   Optional<String> diskProblem() {
     return diskProblem.get();
+  }
+
+  PeerMonitor monitor() {
+    return monitor;
   }
 
   ClockMonitor clockMonitor() {

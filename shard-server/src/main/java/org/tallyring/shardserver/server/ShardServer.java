@@ -5,12 +5,14 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +29,7 @@ import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.environment.SystemEnvironment;
+import org.tallyring.shardserver.failure.PeerMonitor;
 import org.tallyring.shardserver.grpc.CallThreads;
 import org.tallyring.shardserver.grpc.ClusterAdmin;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
@@ -200,7 +203,8 @@ public final class ShardServer implements AutoCloseable {
             .setAddress(address)
             .setVersion(VERSION)
             .setBookieId(settings.node().bookieId())
-            .setVoter(settings.node().voter())
+            .setVoter(settings.node().voterId() > 0)
+            .setVoterId(settings.node().voterId())
             .setWarning(settings.security().warning(settings.listen()).orElse(""))
             .build();
     shard.start(() -> withCurrentState(fixed));
@@ -252,6 +256,11 @@ public final class ShardServer implements AutoCloseable {
    */
   public void reportDisk(Supplier<Optional<String>> problem) {
     shard.reportDisk(problem);
+  }
+
+  /** See {@link PeerMonitor#listenToVoterLinks}. */
+  public void listenToVoterLinks(Consumer<Map<Integer, Boolean>> listener) {
+    shard.monitor().listenToVoterLinks(listener);
   }
 
   /** The part of a status that only this shard knows. */

@@ -54,10 +54,14 @@ public record ShardServerSettings(
     int replicas,
     NodeRoles node) {
 
-  /** The storage servers in a shard's process, which stop with it. */
-  public record NodeRoles(String bookieId, boolean voter) {
+  /**
+   * The storage servers in a shard's process, which stop with it.
+   *
+   * @param voterId the id of the ZooKeeper server; 0 if there is none
+   */
+  public record NodeRoles(String bookieId, int voterId) {
     /** For a shard that is not part of a node. */
-    public static final NodeRoles NONE = new NodeRoles("", false);
+    public static final NodeRoles NONE = new NodeRoles("", 0);
   }
 
   public static final long DEFAULT_COPY_BYTES_PER_SECOND = 16 << 20;

@@ -98,6 +98,11 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
     }
   }
 
+  @Override
+  public boolean isResponsive() {
+    return state == SessionState.CONNECTED && silentTicks == 0;
+  }
+
   /** Ends the session. The process gets a new one at the next tick at which it is reachable. */
   void expire() {
     session.expire();

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.ownership.term.HandOffRequests;
@@ -52,11 +53,18 @@ final class SimulatedPeers implements Peers, HandOffRequests {
   }
 
   @Override
-  public CompletableFuture<Long> heartbeat(Member peer) {
+  public CompletableFuture<TellTimeResponse> heartbeat(Member peer) {
     return call(
         HEARTBEATS,
         peer.getId(),
-        shard -> completedFuture(cluster.shard(peer.getId()).process.clock().wall().millis()));
+        shard -> {
+          SimulatedShard responder = cluster.shard(peer.getId());
+          return completedFuture(
+              TellTimeResponse.newBuilder()
+                  .setNowMillis(responder.process.clock().wall().millis())
+                  .setLacksCoordination(!responder.coordination.isResponsive())
+                  .build());
+        });
   }
 
   /** The simulation has no connection that could stall while the heartbeats pass. */

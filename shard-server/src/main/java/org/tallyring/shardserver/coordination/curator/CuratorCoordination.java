@@ -10,9 +10,11 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.ZKConfig;
 import org.apache.zookeeper.data.Stat;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.shardserver.coordination.AssignmentStore;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -58,6 +60,9 @@ public final class CuratorCoordination implements Coordination {
   private final CuratorClusterWatch watch;
   private final CuratorEpochs epochs;
 
+  /** The latest session. Curator's own accessor can block. */
+  private volatile @Nullable ZooKeeper handle;
+
   private CuratorCoordination(CoordinationSettings settings) throws Exception {
     paths = new Paths(settings.clusterName());
     executor = singleThread("coordination-" + settings.clusterName());
@@ -70,7 +75,7 @@ public final class CuratorCoordination implements Coordination {
             .aclProvider(access)
             .zookeeperFactory(
                 (servers, timeout, watcher, readOnly) ->
-                    ServerSelector.connect(servers, timeout, watcher, limits))
+                    handle = ServerSelector.connect(servers, timeout, watcher, limits))
             .connectString(settings.connectString())
             .sessionTimeoutMs(settings.sessionTimeoutMillis())
             .connectionTimeoutMs(settings.sessionTimeoutMillis())
@@ -195,6 +200,12 @@ public final class CuratorCoordination implements Coordination {
   @Override
   public SessionState sessionState() {
     return session.state();
+  }
+
+  @Override
+  public boolean isResponsive() {
+    ZooKeeper current = handle;
+    return Coordination.super.isResponsive() && current != null && !ServerSelector.isLate(current);
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,21 +18,27 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.apache.zookeeper.client.ConnectStringParser;
 
 /**
  * Checks a ZooKeeper server with the {@code srvr} command, which waits for no disk and no quorum.
  */
-final class ServerProbe {
+public final class ServerProbe {
 
-  enum Status {
+  /** The state of a server. */
+  public enum Status {
     FOLLOWING,
     /** The leader, an observer or a single server. */
     SERVING,
     /** Stopped, or without a quorum. */
     UNAVAILABLE,
     /** Paused or partitioned. */
-    SILENT
+    SILENT;
+
+    boolean serves() {
+      return this == FOLLOWING || this == SERVING;
+    }
   }
 
   static final Executor THREADS =
@@ -45,13 +52,38 @@ final class ServerProbe {
   private static final Map<InetSocketAddress, CompletableFuture<Status>> RECENT =
       new ConcurrentHashMap<>();
 
+  /** The servers in this process. */
+  private static final Map<HostAndPort, Supplier<Status>> LOCAL = new ConcurrentHashMap<>();
+
   private ServerProbe() {}
 
   /**
-   * A probe can cost a TLS handshake. So all sessions of a process share one, and reuse its result
-   * the longer it took.
+   * Replaces the probes of a server that runs in this process. Sessions then find it first, so
+   * another node's failure does not disconnect them.
+   *
+   * @param host as in connect strings
+   */
+  public static void addLocal(String host, int port, Supplier<Status> status) {
+    LOCAL.put(HostAndPort.fromParts(host, port), status);
+  }
+
+  static Optional<Status> ofLocal(InetSocketAddress server) {
+    return Optional.ofNullable(LOCAL.get(address(server))).map(Supplier::get);
+  }
+
+  private static HostAndPort address(InetSocketAddress server) {
+    return HostAndPort.fromParts(server.getHostString(), server.getPort());
+  }
+
+  /**
+   * A probe can cost a TLS handshake. So all sessions of a process share one, and reuse a failure
+   * the longer it took. An old success would send them to a server that has just lost its quorum.
    */
   static CompletableFuture<Status> check(InetSocketAddress server) {
+    Optional<Status> local = ofLocal(server);
+    if (local.isPresent()) {
+      return CompletableFuture.completedFuture(local.get());
+    }
     CompletableFuture<Status> result = new CompletableFuture<>();
     CompletableFuture<Status> recent = RECENT.putIfAbsent(server, result);
     if (recent != null) {
@@ -61,8 +93,9 @@ final class ServerProbe {
         () -> {
           long start = System.nanoTime();
           result.complete(send(server));
+          long backoff = LOCAL.isEmpty() ? 2 * (System.nanoTime() - start) : MAX_REUSE_NANOS;
           LockSupport.parkNanos(
-              Math.min(MAX_REUSE_NANOS, MIN_REUSE_NANOS + 2 * (System.nanoTime() - start)));
+              Math.min(MAX_REUSE_NANOS, MIN_REUSE_NANOS + (result.join().serves() ? 0 : backoff)));
           RECENT.remove(server);
         });
     return result.copy();
@@ -74,18 +107,14 @@ final class ServerProbe {
     for (InetSocketAddress server : new ConnectStringParser(connectString).getServerAddresses()) {
       // The constructor resolves the name, which can block.
       probes.put(
-          HostAndPort.fromParts(server.getHostString(), server.getPort()).toString(),
+          address(server).toString(),
           CompletableFuture.supplyAsync(
                   () -> new InetSocketAddress(server.getHostString(), server.getPort()), THREADS)
               .thenCompose(ServerProbe::check)
               .completeOnTimeout(Status.SILENT, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
     }
     return CompletableFuture.allOf(probes.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done ->
-                Maps.transformValues(
-                    probes,
-                    probe -> probe.join() == Status.SERVING || probe.join() == Status.FOLLOWING));
+        .thenApply(done -> Maps.transformValues(probes, probe -> probe.join().serves()));
   }
 
   /** A server that does not allow the command counts as serving. */

@@ -5,9 +5,11 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.tallyring.shardserver.coordination.curator.ServerProbe.THREADS;
 
+import com.google.common.base.Suppliers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
@@ -16,6 +18,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ConnectStringParser;
@@ -34,7 +38,8 @@ import org.tallyring.shardserver.coordination.curator.ServerProbe.Status;
  * the servers in turn, the silent one included, and sleeps before each. A failover would wait for
  * all of that. This class leaves a server that ignores both a heartbeat and a {@link ServerProbe},
  * and selects the first server that reports a quorum. A wrong suspicion costs a reconnect; the
- * session stays. It prefers a follower, through which {@link CuratorEpochs} needs no write.
+ * session stays. It prefers a follower, through which {@link CuratorEpochs} needs no write, and
+ * among those the one in its own process.
  */
 public final class ServerSelector implements HostProvider {
 
@@ -75,8 +80,13 @@ public final class ServerSelector implements HostProvider {
   private volatile @Nullable InetSocketAddress selected;
   private volatile @Nullable InetSocketAddress connected;
 
-  /** The role of the connected server. Each connection has its own instance. */
-  private volatile CompletableFuture<Status> role = new CompletableFuture<>();
+  /** Probes the role of the connected server, once. Each connection has its own instance. */
+  private volatile Supplier<CompletableFuture<Status>> role = CompletableFuture::new;
+
+  private volatile boolean hasConnected;
+
+  /** Whether the last heartbeat has timed out. */
+  private volatile boolean late;
 
   /** The longest recent latency of a heartbeat. Confined to the monitoring thread. */
   private double latencyMillis = MAX_LATENCY_MILLIS;
@@ -105,9 +115,14 @@ public final class ServerSelector implements HostProvider {
    */
   static BooleanSupplier staysAtFollower(ZooKeeper session) {
     ServerSelector selector = requireNonNull(BY_SESSION.get(session));
-    CompletableFuture<Status> known = selector.role;
-    boolean follower = known.getNow(Status.SILENT) == Status.FOLLOWING;
+    Supplier<CompletableFuture<Status>> known = selector.role;
+    boolean follower = known.get().getNow(Status.SILENT) == Status.FOLLOWING;
     return () -> follower && known == selector.role;
+  }
+
+  /** Whether a heartbeat of the session is overdue. */
+  static boolean isLate(ZooKeeper session) {
+    return requireNonNull(BY_SESSION.get(session)).late;
   }
 
   /** Monitors the session that uses this selector, in the background, while it is alive. */
@@ -136,9 +151,10 @@ public final class ServerSelector implements HostProvider {
     long timeout = Math.max(HEARTBEAT_MILLIS, (long) latencyMillis);
     long start = System.nanoTime();
     CountDownLatch response = heartbeat(session);
+    late = !response.await(timeout, MILLISECONDS);
     // A heartbeat also waits behind the session's writes, so only the probe is evidence.
     boolean leave =
-        !response.await(timeout, MILLISECONDS)
+        late
             && ServerProbe.check(server)
                     .completeOnTimeout(Status.SILENT, 2 * timeout, MILLISECONDS)
                     .join()
@@ -167,9 +183,8 @@ public final class ServerSelector implements HostProvider {
 
   @Override
   public InetSocketAddress next(long spinDelay) {
-    boolean wasConnected = connected != null;
     connected = null;
-    role = new CompletableFuture<>();
+    role = CompletableFuture::new;
     Optional<InetSocketAddress> serving = Optional.empty();
     if (size() > 1 && selections.get() < SELECTIONS) {
       do {
@@ -178,7 +193,7 @@ public final class ServerSelector implements HostProvider {
       serving.ifPresent(server -> selections.incrementAndGet());
     }
     InetSocketAddress next = serving.orElseGet(() -> servers.next(spinDelay));
-    if (wasConnected && serving.isPresent()) {
+    if (hasConnected && serving.isPresent()) {
       // The caller now sleeps for up to 1 s, to spread thousands of clients. Only an interrupt
       // skips that.
       Thread.currentThread().interrupt();
@@ -188,27 +203,36 @@ public final class ServerSelector implements HostProvider {
   }
 
   private Optional<InetSocketAddress> search() {
-    CompletableFuture<Optional<InetSocketAddress>> found = new CompletableFuture<>();
-    for (int i = 0; i < size(); i++) {
-      THREADS.execute(
-          () -> {
-            InetSocketAddress server = servers.next(0);
-            while (!found.isDone()) {
-              Status status = ServerProbe.check(server).join();
-              if (status == Status.FOLLOWING) {
-                found.complete(Optional.of(server));
-              } else if (status == Status.SERVING) {
-                found.completeOnTimeout(Optional.of(server), FOLLOWER_WAIT_MILLIS, MILLISECONDS);
-              }
-              LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
-            }
-          });
+    List<InetSocketAddress> all = Stream.generate(() -> servers.next(0)).limit(size()).toList();
+    for (InetSocketAddress server : all) {
+      if (ServerProbe.ofLocal(server).equals(Optional.of(Status.FOLLOWING))) {
+        return Optional.of(server);
+      }
     }
+    CompletableFuture<Optional<InetSocketAddress>> found = new CompletableFuture<>();
+    all.forEach(server -> THREADS.execute(() -> poll(server, found)));
     return found.completeOnTimeout(Optional.empty(), SEARCH_MILLIS, MILLISECONDS).join();
+  }
+
+  private void poll(
+      InetSocketAddress server, CompletableFuture<Optional<InetSocketAddress>> found) {
+    while (!found.isDone()) {
+      Status status = ServerProbe.check(server).join();
+      if (status == Status.FOLLOWING) {
+        found.complete(Optional.of(server));
+      } else if (status == Status.SERVING
+          // A process that is starting would find its own leader long before any follower.
+          && (hasConnected || ServerProbe.ofLocal(server).isEmpty())) {
+        found.completeOnTimeout(Optional.of(server), FOLLOWER_WAIT_MILLIS, MILLISECONDS);
+      }
+      LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
+    }
   }
 
   @Override
   public void onConnected() {
+    hasConnected = true;
+    late = false;
     servers.onConnected();
     failedSearches.set(0);
     selections.set(0);
@@ -216,7 +240,15 @@ public final class ServerSelector implements HostProvider {
     connected = server;
     // A shorter list may name a load balancer, and a shared probe may predate the connection.
     if (server != null && size() == 3) {
-      role = CompletableFuture.supplyAsync(() -> ServerProbe.send(server), THREADS);
+      role =
+          Suppliers.memoize(
+              () ->
+                  ServerProbe.ofLocal(server)
+                      .map(CompletableFuture::completedFuture)
+                      .orElseGet(
+                          () ->
+                              CompletableFuture.supplyAsync(
+                                  () -> ServerProbe.send(server), THREADS)));
     }
   }
 

@@ -1,0 +1,89 @@
+package org.tallyring.shardserver.failure;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.SessionState;
+
+/** Times the steps of one failover at a time, for the log. Pure, and not thread-safe. */
+final class FailoverTimeline {
+
+  private enum Step {
+    VOTED("voted"),
+    DISCONNECTED("lost ZooKeeper"),
+    RECONNECTED("reconnected"),
+    FAILED("counted as failed"),
+    PLANNED("planned"),
+    SERVED("served");
+
+    private final String text;
+
+    Step(String text) {
+      this.text = text;
+    }
+  }
+
+  private final Map<Step, Long> reachedMillis = new EnumMap<>(Step.class);
+
+  /** The shard that is failing over. */
+  private @Nullable String failing;
+
+  private long respondedAt;
+
+  /**
+   * Runs one periodic check, and returns the timeline of a failover that has just ended.
+   *
+   * @param votes the shards that this one votes against, with the times of their last responses
+   */
+  Optional<String> follow(
+      long now, Map<String, Long> votes, SessionState session, ClusterView view) {
+    if (failing == null) {
+      votes.forEach(
+          (id, at) -> {
+            if (view.rangesOwnedOrAssigned(id) > 0) {
+              failing = id;
+              respondedAt = at;
+              reachedMillis.clear();
+            }
+          });
+    }
+    String shard = failing;
+    if (shard == null) {
+      return Optional.empty();
+    }
+    boolean connected = session == SessionState.CONNECTED;
+    boolean live = view.members().containsKey(shard);
+    reach(Step.VOTED, true, now);
+    reach(Step.DISCONNECTED, !connected, now);
+    reach(Step.RECONNECTED, connected && reachedMillis.containsKey(Step.DISCONNECTED), now);
+    reach(Step.FAILED, !live, now);
+    reach(Step.PLANNED, !view.assignment().value().getOwnersList().contains(shard), now);
+    if (view.rangesOwnedOrAssigned(shard) == 0
+        && view.ranges().stream().allMatch(RangeRecord::getServing)) {
+      reach(Step.SERVED, true, now);
+      failing = null;
+      return Optional.of(describe(shard));
+    }
+    if (live && !votes.containsKey(shard) && !reachedMillis.containsKey(Step.PLANNED)) {
+      failing = null;
+    }
+    return Optional.empty();
+  }
+
+  private void reach(Step step, boolean reached, long now) {
+    if (reached) {
+      reachedMillis.putIfAbsent(step, TimeUnit.NANOSECONDS.toMillis(now - respondedAt));
+    }
+  }
+
+  private String describe(String shard) {
+    return reachedMillis.entrySet().stream()
+        .map(step -> step.getKey().text + " at " + step.getValue() + " ms")
+        .collect(Collectors.joining(", ", "failover of " + shard + ": ", ""));
+  }
+}
