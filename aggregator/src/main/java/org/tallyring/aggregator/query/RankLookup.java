@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.query;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import java.util.HashSet;
 import java.util.List;
@@ -20,9 +21,13 @@ import org.tallyring.query.result.PeriodResult;
 
 /** Finds the ranks of keys, and the neighbors of one. */
 record RankLookup(QueryPlan plan, QueryScans scans) {
+
+  /** A thousand at once would delay the shards' heartbeats. */
+  private static final int CONCURRENT_LOOKUPS = 16;
+
   /**
    * The ranges of the keys return their values, and then every range counts the keys that rank
-   * before each. So any number of keys takes two rounds.
+   * before each. So any number of ranked keys takes two rounds.
    */
   CompletableFuture<PeriodResult> in(TimedScan time, int neighbors) {
     Set<ByteString> allowed = Set.copyOf(time.scan().getKeysList());
@@ -95,12 +100,22 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
       Set<ByteString> missing = new HashSet<>(keys);
       KeyRows.probes(lookup, (group, any) -> true)
           .forEach(ranked -> missing.remove(ranked.getRow().getKey()));
-      for (ByteString key : missing) {
-        rows =
-            rows.thenCombine(
-                scans.lookUp(time, List.of(key)).thenApply(own -> KeyRows.unranked(plan, key, own)),
-                KeyRows::concat);
+      for (List<ByteString> some : Iterables.partition(missing, CONCURRENT_LOOKUPS)) {
+        rows = rows.thenCompose(earlier -> withLookups(earlier, time, some));
       }
+    }
+    return rows;
+  }
+
+  private CompletableFuture<Map<GroupId, List<QueryRow>>> withLookups(
+      Map<GroupId, List<QueryRow>> earlier, TimedScan time, List<ByteString> keys) {
+    CompletableFuture<Map<GroupId, List<QueryRow>>> rows =
+        CompletableFuture.completedFuture(earlier);
+    for (ByteString key : keys) {
+      rows =
+          rows.thenCombine(
+              scans.lookUp(time, List.of(key)).thenApply(own -> KeyRows.unranked(plan, key, own)),
+              KeyRows::concat);
     }
     return rows;
   }

@@ -18,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ReadRoundRequest;
 import org.tallyring.proto.v1.ReadRoundResponse;
 import org.tallyring.proto.v1.ReadRoundServiceGrpc;
@@ -29,13 +31,17 @@ import org.tallyring.proto.v1.ReadRoundServiceGrpc;
  */
 public final class RoundChannels {
   private static final String COUNTS = "GetCounts";
-  private static final Set<String> METHODS = Set.of(COUNTS, "GetRank", "Query", "Scan");
+  private static final String SCAN = "Scan";
+  private static final Set<String> METHODS = Set.of(COUNTS, "GetRank", "Query", SCAN);
 
   /** How long reads go alone after a server or a proxy has rejected a round. */
   static final Duration SUSPENSION = Duration.ofSeconds(10);
 
   /** Reads that were started together expire together, and so need no timers of their own. */
   private static final Duration DEADLINE_TOLERANCE = Duration.ofMillis(20);
+
+  /** A timer keeps its read and that read's round on the heap, even after they have ended. */
+  static final Duration MAX_TIMER = Duration.ofSeconds(1);
 
   /** A round that ends with one of these has failed as the call of each read would have. */
   private static final Set<Status.Code> SHARED_FAILURES =
@@ -92,6 +98,14 @@ public final class RoundChannels {
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
   }
 
+  private void expireAfter(RoundMember<?, ?> read, Duration time) {
+    if (time.compareTo(MAX_TIMER) <= 0) {
+      scheduler.schedule(read::expire, time);
+    } else if (!read.hasEnded()) {
+      scheduler.schedule(() -> expireAfter(read, time.minus(MAX_TIMER)), MAX_TIMER);
+    }
+  }
+
   /** The call that carries several reads. */
   private final class Round extends ClientCall.Listener<ReadRoundResponse> {
     private final Route route;
@@ -118,8 +132,7 @@ public final class RoundChannels {
           }
         }
         if (read.deadline().isBefore(early)) {
-          scheduler.schedule(
-              read::expire, Duration.ofNanos(read.deadline().timeRemaining(TimeUnit.NANOSECONDS)));
+          expireAfter(read, Duration.ofNanos(read.deadline().timeRemaining(TimeUnit.NANOSECONDS)));
         }
       }
       ClientCall<ReadRoundRequest, ReadRoundResponse> call =
@@ -164,7 +177,12 @@ public final class RoundChannels {
     }
 
     private void endRemaining(Status status, Metadata trailers) {
-      boolean shared = SHARED_FAILURES.contains(status.getCode());
+      // An overloaded server must not get more calls, but a lone scan is exempt from its limit.
+      boolean shared =
+          SHARED_FAILURES.contains(status.getCode())
+              || (!route.method().endsWith(SCAN)
+                  && Errors.reasonOf(status.asRuntimeException(trailers))
+                      == ErrorReason.ERROR_REASON_OVERLOADED);
       if (!status.isOk() && !shared && suspended.add(route)) {
         scheduler.schedule(() -> suspended.remove(route), SUSPENSION);
       }

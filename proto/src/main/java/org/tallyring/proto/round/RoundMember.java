@@ -82,6 +82,10 @@ final class RoundMember<Q, R> extends ClientCall<Q, R> {
     var unused = cancelled.thenRun(action);
   }
 
+  boolean hasEnded() {
+    return listener.get() == null;
+  }
+
   Deadline deadline() {
     return Objects.requireNonNull(options.getDeadline());
   }
@@ -93,7 +97,7 @@ final class RoundMember<Q, R> extends ClientCall<Q, R> {
   /** Makes the ordinary call, unless this one has ended. Completes with its end. */
   CompletableFuture<?> goAlone() {
     CompletableFuture<Void> ended = new CompletableFuture<>();
-    if (listener.get() == null) {
+    if (hasEnded()) {
       ended.complete(null);
       return ended;
     }

@@ -52,6 +52,7 @@ final class RoundChannelsTest {
   private final List<CompletableFuture<GetCountsResponse>> started = new ArrayList<>();
   private final List<String> calls = new ArrayList<>();
   private Status roundStatus = Status.OK;
+  private Metadata roundTrailers = new Metadata();
   private final Server server;
   private final ManagedChannel channel;
 
@@ -86,7 +87,7 @@ final class RoundChannelsTest {
       String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
       calls.add(method);
       if (method.equals("ReadRound") && !roundStatus.isOk()) {
-        call.close(roundStatus, new Metadata());
+        call.close(roundStatus, roundTrailers);
         return new ServerCall.Listener<>() {};
       }
       return next.startCall(call, headers);
@@ -264,6 +265,32 @@ final class RoundChannelsTest {
     turn();
     assertThat(countOf(reads.get(1))).isZero();
     assertThat(calls).containsExactly("ReadRound");
+  }
+
+  @Test
+  void anOverloadedServerFailsEveryReadWithoutFurtherCalls() {
+    var overloaded =
+        Errors.of(Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_OVERLOADED, "retry");
+    roundStatus = overloaded.getStatus();
+    roundTrailers = overloaded.getTrailers();
+
+    var reads = List.of(read("a"), read("b"));
+    turn();
+
+    assertThat(reads)
+        .extracting(read -> Errors.reasonOf(failureOf(read)))
+        .containsOnly(ErrorReason.ERROR_REASON_OVERLOADED);
+    assertThat(calls).containsExactly("ReadRound");
+  }
+
+  @Test
+  void aFinishedReadLeavesNoTimerUntilItsDeadline() {
+    var reads = List.of(read(Duration.ofMinutes(10), List.of("a")), read("a"));
+
+    loop.advance(RoundChannels.MAX_TIMER);
+
+    assertThat(reads).allMatch(ListenableFuture::isDone);
+    assertThat(loop.waiting()).isZero();
   }
 
   @Test

@@ -68,9 +68,11 @@ final class DirectCalls {
     return (request, deadline, cancelled) -> {
       ErrorInterceptor.checkSize(request);
       calls.begin();
+      // A copy, because cancelling a future skips its own action.
       return admitted
           .start(request, deadline, cancelled)
-          .whenComplete((response, failure) -> calls.end());
+          .whenComplete((response, failure) -> calls.end())
+          .copy();
     };
   }
 

@@ -40,10 +40,12 @@ public final class ConcurrencyLimiter {
       waiting.add(waiter);
     }
     release(0);
+    // A copy, because cancelling a future skips its own action.
     return waiter
         .start
         .thenCompose(acquired -> task.get())
-        .whenComplete((result, failure) -> release(waiter.weight));
+        .whenComplete((result, failure) -> release(waiter.weight))
+        .copy();
   }
 
   private void release(long released) {

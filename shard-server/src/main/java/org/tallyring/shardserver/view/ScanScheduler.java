@@ -110,8 +110,10 @@ final class ScanScheduler {
     if (frozen.acquire(namespaceUid, () -> turn.complete(null))) {
       turn.complete(null);
     }
+    // A copy, because cancelling a future skips its own action.
     return turn.thenCompose(due -> step.get())
-        .whenComplete((result, failure) -> frozen.release(namespaceUid));
+        .whenComplete((result, failure) -> frozen.release(namespaceUid))
+        .copy();
   }
 
   /** Runs a namespace's task on the pool. */

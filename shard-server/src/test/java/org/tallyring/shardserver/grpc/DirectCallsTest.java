@@ -102,6 +102,20 @@ final class DirectCallsTest {
   }
 
   @Test
+  void aCancelledReadReleasesItsSlot() {
+    CompletableFuture<RecordResponse> pending = new CompletableFuture<>();
+    var handler =
+        new DirectCalls(new InFlightCalls(1), Runnable::run)
+            .<RecordRequest, RecordResponse>lookup(request -> pending);
+    handler.start(RecordRequest.getDefaultInstance(), deadline, () -> true).cancel(false);
+
+    pending.complete(RecordResponse.getDefaultInstance());
+
+    assertThat(handler.start(RecordRequest.getDefaultInstance(), deadline, () -> false))
+        .isCompleted();
+  }
+
+  @Test
   void errorsEqualThoseOfTheRpc() {
     for (RecordRequest.Builder request :
         List.of(

@@ -45,6 +45,9 @@ public final class ViewReads {
   /** Applying this many increments takes about a millisecond. */
   private static final int FEW_CHANGES = 1_000;
 
+  /** Each key's lookup visits all changes. This many visits take about a millisecond. */
+  private static final int MAX_EXTRA_VISITS = 1_000_000;
+
   private final ScanReads reads;
   private final long uid;
   private final @Nullable NamespaceCounts namespace;
@@ -109,7 +112,7 @@ public final class ViewReads {
   /** The present rows of those keys that are ranked. Null if that needs a scan. */
   public @Nullable List<KeyRow> rows(RangeView view, List<ByteString> keys) {
     ChangeLog.Changes changes = metric != null && hasSameTime(view) ? changes(view, metric) : null;
-    if (changes == null) {
+    if (changes == null || changes.size() * (keys.size() - 1) > MAX_EXTRA_VISITS) {
       return null;
     }
     List<KeyRow> rows = new ArrayList<>();
