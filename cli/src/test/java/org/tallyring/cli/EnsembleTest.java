@@ -12,11 +12,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
+import org.apache.zookeeper.client.FourLetterWordMain;
+import org.apache.zookeeper.common.X509Exception.SSLContextException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +31,10 @@ import org.tallyring.node.zookeeper.ZooKeeperPort;
 import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Waits;
 
-/** Tests the start of a ZooKeeper ensemble, and the migration from a single server. */
+/**
+ * Tests the start and the elections of a ZooKeeper ensemble, and the migration from a single
+ * server.
+ */
 final class EnsembleTest {
 
   private static final String HOST = "127.0.0.1";
@@ -36,6 +42,66 @@ final class EnsembleTest {
   private static final byte[] VALUE = "kept".getBytes(StandardCharsets.UTF_8);
 
   @TempDir Path directory;
+
+  @Test
+  void followersReplaceALeaderWhoseLinksAreBrokenUnlessTheyNeedIt() throws Exception {
+    List<Integer> ports = freePorts(9);
+    List<ZooKeeperPeer> peers = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      peers.add(new ZooKeeperPeer(id, HOST, ports.get(2 + id), ports.get(5 + id)));
+    }
+    List<EnsembleZooKeeper> servers = new ArrayList<>();
+    try {
+      for (int id = 1; id <= 3; id++) {
+        servers.add(
+            EnsembleZooKeeper.start(
+                directory.resolve("server-" + id),
+                HOST,
+                HOST,
+                ports.get(id - 1),
+                TICK_MILLIS,
+                id,
+                peers,
+                ZooKeeperPort.PLAIN,
+                QuorumTls.PLAIN));
+      }
+      // With equal logs, the highest id wins every election.
+      awaitModes(ports, "follower", "follower", "leader");
+
+      servers.get(0).followLinks(Map.of(2, true, 3, false));
+      servers.get(1).followLinks(Map.of(1, true, 3, false));
+      awaitModes(ports, "follower", "leader", "follower");
+
+      // The first server still believes that it can do without the third.
+      servers.get(1).close();
+      awaitModes(ports, "follower", "", "leader");
+    } finally {
+      servers.forEach(EnsembleZooKeeper::close);
+    }
+  }
+
+  private static void awaitModes(List<Integer> ports, String... modes) {
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(ports.stream().limit(modes.length).map(EnsembleTest::mode))
+                    .containsExactly(modes));
+  }
+
+  /** Empty if the server is not in a quorum. */
+  private static String mode(int port) {
+    try {
+      String status = FourLetterWordMain.send4LetterWord(HOST, port, "srvr");
+      return status
+          .lines()
+          .filter(line -> line.startsWith("Mode: "))
+          .map(line -> line.substring("Mode: ".length()))
+          .findAny()
+          .orElse("");
+    } catch (IOException | SSLContextException stopped) {
+      return "";
+    }
+  }
 
   @Test
   void ensembleStartsFromCopiesOfASingleServersData() throws Exception {
