@@ -167,6 +167,8 @@ final class BookKeeperFollower implements JournalFollower {
     return CompletableFuture.allOf(prepared, recovered, shared)
         .thenCompose(
             all -> withSharedTail(prepared.join(), before, recovered.join(), shared.join()))
+        // The copy overlaps the wait for the previous owner's read lease.
+        .thenCompose(result -> recovered.join().consent().thenApply(consented -> result))
         .whenComplete(
             (result, failure) -> {
               sharedLedgerReader.end(before);
@@ -261,6 +263,7 @@ final class BookKeeperFollower implements JournalFollower {
                   .run(
                       JournalLayout.withoutSegment(record.value(), ledgerId),
                       CompletableFuture.completedFuture(null))
+                  .thenCompose(recovered -> recovered.consent().thenApply(consented -> recovered))
                   .thenApply(
                       recovered ->
                           journalFactory.begin(

@@ -69,6 +69,7 @@ final class JournalRecovery {
    * @param headerOnly the ledgers of segments without entries
    * @param lastEntries the index of each segment's last entry, by segment number
    * @param truncated the numbers of the segments whose ends the operator has discarded
+   * @param consent completes when the new owner may serve; see {@link JournalReplay#fenced}
    */
   record Recovered(
       long bytes,
@@ -76,7 +77,8 @@ final class JournalRecovery {
       Set<SnapshotReference> lost,
       Set<Long> headerOnly,
       Map<Long, Long> lastEntries,
-      Set<Long> truncated) {
+      Set<Long> truncated,
+      CompletableFuture<Void> consent) {
 
     /** Returns the record without lost snapshots and trailing empty segments. */
     RangeRecord cleaned(RangeRecord range) {
@@ -165,7 +167,7 @@ final class JournalRecovery {
 
   /**
    * Fences immediately, then restores and replays the remainder, subject to the limiter. Reports
-   * the takeover to the {@link JournalReplay}, and waits for its consent.
+   * the takeover to the {@link JournalReplay}.
    *
    * @param range a record that this shard has claimed
    * @param sharedLedgerFenced completes when the record's shared ledger, if any, is fenced
@@ -182,13 +184,12 @@ final class JournalRecovery {
                 done.equals(Optional.of(range.getSegmentsList()))
                     ? CompletableFuture.<Void>completedFuture(null)
                     : fenceAndReplay(range, () -> segmentsFenced.complete(null)))
-        .thenCompose(
+        .thenApply(
             replayed -> {
               segmentsFenced.complete(null);
-              return consent;
-            })
-        .thenApply(
-            consented -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries, truncated));
+              return new Recovered(
+                  bytes, snapshot, lost, headerOnly, lastEntries, truncated, consent);
+            });
   }
 
   private CompletableFuture<Void> fenceAndReplay(RangeRecord range, Runnable onFenced) {
