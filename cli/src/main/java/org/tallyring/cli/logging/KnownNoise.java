@@ -44,6 +44,8 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           new Noise(QUORUM + "QuorumPeer", "main thread exited"),
           new Noise(QUORUM + "LearnerHandler", "EOFException"),
           new Noise(QUORUM + "LearnerHandler", "Socket closed"),
+          // A follower was forwarding a request when it left its leader.
+          new Noise("org.apache.zookeeper.server.ZooKeeperCriticalThread", "SocketException"),
           // ServerSelector skips the pause before a reconnect.
           new Noise("org.apache.zookeeper.ClientCnxn", "sleep interrupted"),
           // Stopping a bookie interrupts its auto-recovery.

@@ -71,6 +71,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    */
   private static final int START_SECONDS = 60;
 
+  /** In both periods, a follower leaves its leader only if their link stays broken this long. */
+  private static final int BROKEN_LINK_SECONDS = 2;
+
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
   private static final int INIT_LIMIT_MILLIS = 10_000;
 
@@ -105,6 +108,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
 
     /** Confined to the peer's thread. */
     private long leftQuorumAt = createdAt;
+
+    /** When the longer timeouts for the current leader end. */
+    private volatile long warmAt = createdAt;
 
     private Peer() throws SaslException {}
 
@@ -207,8 +213,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
         if (follower != null) {
           Socket leader = follower.getSocket();
           long age = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdAt);
-          CompletableFuture.delayedExecutor(
-                  Math.max(NEW_LEADER_SECONDS, START_SECONDS - age), TimeUnit.SECONDS)
+          long seconds = Math.max(NEW_LEADER_SECONDS, START_SECONDS - age);
+          warmAt = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+          CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS)
               .execute(() -> shortenTimeout(leader));
         }
       }
@@ -399,7 +406,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   public void followLinks(Map<Integer, Boolean> sound) {
     Peer running = requireNonNull(peer);
     running.election().followLinks(sound);
-    running.leaveAvoidedLeader();
+    boolean warmingUp = inQuorum && System.nanoTime() - running.warmAt < 0;
+    CompletableFuture.delayedExecutor(warmingUp ? BROKEN_LINK_SECONDS : 0, TimeUnit.SECONDS)
+        .execute(running::leaveAvoidedLeader);
   }
 
   /** Completes when the server first serves clients. */
