@@ -2,6 +2,7 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +14,7 @@ import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
 import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.RecoveredRows;
+import org.tallyring.systemtests.chaos.RestBatches;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
@@ -44,6 +46,9 @@ final class ChaosIT {
   private static final String NAMESPACE = "shop";
   private static final int PER_SECOND = 1_000;
 
+  /** Allows for the longer failure timeouts of nodes that have just started. */
+  private static final Duration GAP_MARGIN = Duration.ofSeconds(15);
+
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
@@ -56,13 +61,22 @@ final class ChaosIT {
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
         RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
+        RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
+      run.gapMargins(GAP_MARGIN, GAP_MARGIN);
       run.inject(Fault.KILL_CONTROLLER);
+      assertThat(cluster.shards())
+          .anySatisfy(
+              shard ->
+                  assertThat(cluster.role(shard).stderr())
+                      .containsPattern(
+                          "failover of shard-.: voted at .* planned at .* served at \\d+ ms"));
       run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
       partial.finish();
       recovered.finish();
+      batches.finish();
       deciding.finish();
     }
   }

@@ -24,6 +24,7 @@ import org.tallyring.systemtests.chaos.MixedTraffic;
 import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.ReplayedTraffic;
+import org.tallyring.systemtests.chaos.RestBatches;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.SmallDisk;
 import org.tallyring.systemtests.chaos.Traffic;
@@ -87,6 +88,7 @@ final class LongChaosIT {
         Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
         RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
+        RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
@@ -114,6 +116,7 @@ final class LongChaosIT {
           () -> assertThat(differences).as("differences (seed %d)", seed).isEmpty(),
           partial::finish,
           recovered::finish,
+          batches::finish,
           deciding::finish,
           tenants::finish);
     } finally {
@@ -126,10 +129,11 @@ final class LongChaosIT {
     int ranges = Integer.getInteger("chaos.ranges", ProcessCluster.RANGES);
     return switch (layout) {
       case "nodes" -> ProcessCluster.startNodes(processes, directories, ranges);
+      case "five-nodes" -> ProcessCluster.startFiveNodes(processes, directories, ranges);
       case "roles" -> ProcessCluster.startWithEnsemble(processes, directories, ranges);
       default ->
           throw new IllegalArgumentException(
-              "chaos.layout: " + layout + " (expected: nodes or roles)");
+              "chaos.layout: " + layout + " (expected: nodes, five-nodes or roles)");
     };
   }
 

@@ -36,6 +36,7 @@ final class LinkSimulationTest {
     CUT_ONE_DIRECTION(5),
     REFUSED_CALLS(5),
     CUT_FROM_BOOKIES(5),
+    CUT_FROM_ZOOKEEPER(5),
     PACKET_LOSS(7),
     FLAPPING(5);
 
@@ -92,6 +93,18 @@ final class LinkSimulationTest {
         run -> {
           SimulatedProcess process = run.timeline.oneOf(run.cluster.running()).process;
           run.repeat(ofMillis(910), () -> process.pause(ofMillis(350)));
+          run.requireNoMoves(FAULT);
+        });
+  }
+
+  @Test
+  void aShardThatReconnectsLateAfterAnOutageOfZooKeeperKeepsItsRanges() {
+    run(
+        3,
+        run -> {
+          SimulatedProcess zooKeeper = run.cluster.zooKeeper.port.process;
+          run.cluster.running().forEach(each -> Run.cut(each.process, zooKeeper, ofSeconds(1)));
+          Run.cut(run.timeline.oneOf(run.cluster.running()).process, zooKeeper, ofSeconds(5));
           run.requireNoMoves(FAULT);
         });
   }
@@ -199,6 +212,7 @@ final class LinkSimulationTest {
         case REFUSED_CALLS ->
             peers.forEach(each -> target.process.linkTo(each.process).refuse(FAULT));
         case CUT_FROM_BOOKIES -> cut(target.process, cluster.bookies.process, FAULT);
+        case CUT_FROM_ZOOKEEPER -> cut(target.process, cluster.zooKeeper.port.process, FAULT);
         case PACKET_LOSS -> {
           peers.forEach(each -> losePackets(target, each));
           peers.forEach(each -> losePackets(each, target));

@@ -135,15 +135,17 @@ public final class ChaosRun implements AutoCloseable {
     stage.takeFaultDuration();
     Figures.print("fault %d at %s: %s", faults() + 1, at, fault.text());
     try {
+      load.expectFullDisks(fault.fillsDisks());
       fault.inject(stage);
       stage.recover();
+      load.expectFullDisks(false);
     } catch (RuntimeException | AssertionError failed) {
       throw recoveryFailure(fault, startNanos, failed);
     }
     WriteGaps.Gap gap = load.gaps().takeWorst();
     faultStats.computeIfAbsent(fault, first -> new FaultStats()).gapsMillis.add(gap.millis());
     Duration margin = fault.restartsMostMachines() ? restartGapMargin : gapMargin;
-    Duration excused = fault.affectsOneMachine() ? Duration.ZERO : stage.takeFaultDuration();
+    Duration excused = fault.sparesMostMachines() ? Duration.ZERO : stage.takeFaultDuration();
     long bound = excused.plus(margin).toMillis();
     if (gap.millis() > bound) {
       report(
@@ -246,9 +248,8 @@ public final class ChaosRun implements AutoCloseable {
         .until(() -> load.successfulCombinedReads() > combinedBefore);
     lost = Math.max(lost, verdict.lost());
     doubled = Math.max(doubled, verdict.doubled());
-    if (verdict.rejected() > 0) {
-      report(when + ": " + verdict.rejected() + " increments rejected (expected: none)");
-    }
+    load.takeUnexpectedRejections()
+        .forEach((reason, count) -> report(when + ": " + count + " rejections with " + reason));
     Figures.print(
         "%s: compared %d increments in %d ms: in doubt %d, lost %d, doubled %d",
         when,

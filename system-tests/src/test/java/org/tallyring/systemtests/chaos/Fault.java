@@ -265,7 +265,10 @@ public enum Fault {
   KILL_MACHINE(20, stage -> stage.failMachine(stage::kill)),
   FREEZE_MACHINE(20, stage -> stage.failMachine(stage::pause)),
   /** Partitions a node from the other nodes and from the clients. */
-  PARTITION_MACHINE(20, stage -> stage.failMachine(stage::cutOffNode));
+  PARTITION_MACHINE(20, stage -> stage.failMachine(stage::cutOffNode)),
+  /** Kills two of five nodes at once. */
+  KILL_TWO_MACHINES(20, stage -> stage.failTwoMachines(stage::kill)),
+  FREEZE_TWO_MACHINES(10, stage -> stage.failTwoMachines(stage::pause));
 
   private final int weight;
   private final Consumer<Stage> action;
@@ -293,8 +296,13 @@ public enum Fault {
     };
   }
 
-  /** Whether the other machines stay sound, so that no write gap may depend on its duration. */
-  boolean affectsOneMachine() {
+  /** Whether the fault may make the cluster reject writes. */
+  boolean fillsDisks() {
+    return this == DISK_FULL;
+  }
+
+  /** Whether most machines stay sound, so that no write gap may depend on its duration. */
+  boolean sparesMostMachines() {
     return switch (this) {
       case KILL_SHARD,
           KILL_CONTROLLER,
@@ -323,7 +331,9 @@ public enum Fault {
           ROLLING_RESTART_OF_BOOKIES,
           KILL_MACHINE,
           FREEZE_MACHINE,
-          PARTITION_MACHINE ->
+          PARTITION_MACHINE,
+          KILL_TWO_MACHINES,
+          FREEZE_TWO_MACHINES ->
           true;
       default -> false;
     };

@@ -62,6 +62,7 @@ final class Stage {
           cluster.zookeepers().size() > 1;
       case KILL_ZOOKEEPER_LEADER -> cluster.zookeepers().size() > 1 && !cluster.isOfNodes();
       case KILL_MACHINE, FREEZE_MACHINE, PARTITION_MACHINE -> cluster.isOfNodes();
+      case KILL_TWO_MACHINES, FREEZE_TWO_MACHINES -> cluster.zookeepers().size() == 5;
       // On nodes, these are impossible or the same as another fault.
       case KILL_SHARD,
           KILL_SHARDS_BUT_ONE,
@@ -137,6 +138,17 @@ final class Stage {
         victim, leader, controller());
     failure.accept(victim);
     outlast(randomDuration(Duration.ofSeconds(4), Duration.ofSeconds(15)));
+  }
+
+  /** As {@link #failMachine}, for that node and another one. */
+  void failTwoMachines(Consumer<String> failure) {
+    failMachine(
+        first -> {
+          List<String> victims = List.of(first, any(peersOf(first)));
+          // Frozen first, so that neither takes over the ranges of the other.
+          victims.forEach(this::pause);
+          victims.forEach(failure);
+        });
   }
 
   /** Keeps the fault in effect for the given time, and then until all ranges acknowledge writes. */

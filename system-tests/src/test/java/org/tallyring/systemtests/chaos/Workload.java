@@ -4,9 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.systemtests.cluster.ProcessCluster;
@@ -81,6 +84,8 @@ public final class Workload implements AutoCloseable {
   private final ScheduledExecutorService bursts = Executors.newSingleThreadScheduledExecutor();
 
   private final List<ScheduledFuture<?>> running = new ArrayList<>();
+  private final Map<String, Long> unexpectedRejections = new ConcurrentHashMap<>();
+  private volatile boolean disksMayBeFull;
   private long nextId = 1;
 
   /**
@@ -269,6 +274,9 @@ public final class Workload implements AutoCloseable {
               : failure;
       if (cause instanceof TallyringException definite && !definite.isInDoubt()) {
         journal.rejected(sent.id(), definite.reason() + ": " + definite.getMessage());
+        if (!disksMayBeFull || definite.reason() != ErrorReason.ERROR_REASON_DISK_FULL) {
+          unexpectedRejections.merge(String.valueOf(definite.reason()), 1L, Long::sum);
+        }
       } else {
         journal.inDoubt(sent.id(), cause.toString());
       }
@@ -307,6 +315,18 @@ public final class Workload implements AutoCloseable {
   /** Starts to read the rankings of the first metric. The caller closes the result. */
   RankingReads readRankings(long seed) {
     return new RankingReads(reader, rankingCheck, traffic.keys(), seed);
+  }
+
+  /** Sets whether rejections for full disks are correct. */
+  void expectFullDisks(boolean expected) {
+    disksMayBeFull = expected;
+  }
+
+  /** Returns and resets the number of other rejections, by reason. The load must have settled. */
+  Map<String, Long> takeUnexpectedRejections() {
+    Map<String, Long> taken = Map.copyOf(unexpectedRejections);
+    unexpectedRejections.clear();
+    return taken;
   }
 
   long acknowledged() {

@@ -35,7 +35,7 @@ public final class CertifiedEnsemble {
   /** Prepares ports and certificates, but starts no server. */
   public CertifiedEnsemble(Processes processes) throws IOException {
     this.processes = processes;
-    int[] offsets = IntStream.range(0, EnsemblePorts.OF_THREE).toArray();
+    int[] offsets = IntStream.range(0, 3 * EnsemblePorts.PER_SERVER).toArray();
     ports = new EnsemblePorts(Ports.base(offsets), SERVERS);
     security = authority("security");
     hosts =

@@ -31,7 +31,9 @@ final class ClusterLayout implements AutoCloseable {
     /** As {@link #LINKED}, with security and three ZooKeeper servers. */
     ENSEMBLE,
     /** As {@link #ENSEMBLE}, in three nodes. */
-    NODES
+    NODES,
+    /** As {@link #NODES}, in five nodes with five replicas. */
+    FIVE_NODES
   }
 
   /** The command line of a process, kept for restarts. */
@@ -51,7 +53,7 @@ final class ClusterLayout implements AutoCloseable {
   private static final List<String> JVM_OPTIONS =
       List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m");
 
-  private static final int[] AGGREGATOR_OFFSETS = {0, 7, 8};
+  private static final int[] AGGREGATOR_OFFSETS = {0, 7, 8, 9, 10};
   private static final int ZOOKEEPER_OFFSET = 20;
   private static final int FIRST_BOOKIE_OFFSET = 21;
   private static final int METRICS_OFFSET = 30;
@@ -83,13 +85,16 @@ final class ClusterLayout implements AutoCloseable {
     this.directories = Map.copyOf(directories);
     this.ranges = ranges;
     this.chroot = chroot;
-    int zookeeperServers = kind == Kind.ENSEMBLE || kind == Kind.NODES ? 3 : 1;
-    int[] offsets = {0, 1, 2, 3, 4, 5, 6, 7, 8, 20, 21, 22, 23, 31, 32, 33, 34, 35, 36};
+    int zookeeperServers = kind == Kind.ENSEMBLE || isOfNodes() ? shards() : 1;
+    int[] offsets = {
+      0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20, 21, 22, 23, 24, 25, 31, 32, 33, 34, 35, 36
+    };
     port =
         Ports.base(
             IntStream.concat(
                     IntStream.of(offsets),
-                    IntStream.range(ENSEMBLE_OFFSET, ENSEMBLE_OFFSET + EnsemblePorts.OF_THREE))
+                    IntStream.range(
+                        ENSEMBLE_OFFSET, ENSEMBLE_OFFSET + EnsemblePorts.PER_SERVER * shards()))
                 .toArray());
     zookeepers =
         new EnsemblePorts(
@@ -99,7 +104,7 @@ final class ClusterLayout implements AutoCloseable {
             ? ClusterSecurity.create(directory.resolve("security"), hosts())
             : ClusterSecurity.NONE;
     Map<String, Integer> bookiePorts = new LinkedHashMap<>();
-    for (int i = 1; i <= BOOKIES; i++) {
+    for (int i = 1; i <= bookies(); i++) {
       bookiePorts.put("bookie-" + i, bookiePort(i));
     }
     links = kind != Kind.PLAIN ? new ClusterLinks(directory, zookeepers, bookiePorts) : null;
@@ -109,7 +114,7 @@ final class ClusterLayout implements AutoCloseable {
   private List<String> hosts() {
     Set<String> hosts = new LinkedHashSet<>(List.of("localhost", "127.0.0.1"));
     hosts.addAll(zookeepers.hosts());
-    IntStream.rangeClosed(1, BOOKIES)
+    IntStream.rangeClosed(1, bookies())
         .forEach(number -> hosts.add(ClusterLinks.host("bookie-" + number)));
     IntStream.rangeClosed(1, MAX_SHARDS)
         .forEach(number -> hosts.add(ClusterLinks.address(number).getHostAddress()));
@@ -217,7 +222,10 @@ final class ClusterLayout implements AutoCloseable {
     settings.put("shard.id", name);
     settings.put("shard.port", port + number);
     settings.put("cluster.ranges", ranges);
-    settings.put("controller.expected-members", SHARDS);
+    settings.put("controller.expected-members", shards());
+    if (kind == Kind.FIVE_NODES) {
+      settings.put("cluster.replicas", 5);
+    }
     settings.put(
         "zookeeper.connect",
         links == null ? zookeepers.connectString() + chroot : links.zookeeperOf(name, number));
@@ -266,11 +274,20 @@ final class ClusterLayout implements AutoCloseable {
   }
 
   boolean isOfNodes() {
-    return kind == Kind.NODES;
+    return kind == Kind.NODES || kind == Kind.FIVE_NODES;
+  }
+
+  /** The initial number of shards. */
+  int shards() {
+    return kind == Kind.FIVE_NODES ? 5 : SHARDS;
+  }
+
+  private int bookies() {
+    return isOfNodes() ? shards() : BOOKIES;
   }
 
   List<String> aggregatorAddresses() {
-    return addresses(IntStream.of(AGGREGATOR_OFFSETS).limit(isOfNodes() ? SHARDS : 1));
+    return addresses(IntStream.of(AGGREGATOR_OFFSETS).limit(isOfNodes() ? shards() : 1));
   }
 
   List<String> shardAddresses(int count) {

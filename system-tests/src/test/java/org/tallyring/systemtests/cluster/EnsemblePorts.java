@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
  */
 record EnsemblePorts(int first, int servers) {
 
-  /** The number of ports that a three-server ensemble needs. */
-  static final int OF_THREE = 9;
+  /** The number of ports that each server of an ensemble needs. */
+  static final int PER_SERVER = 3;
 
   /** The process names of the servers. */
   List<String> names() {

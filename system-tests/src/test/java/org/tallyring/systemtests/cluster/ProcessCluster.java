@@ -96,6 +96,12 @@ public final class ProcessCluster implements AutoCloseable {
     return new ProcessCluster(processes, Kind.NODES, directories, ranges, "").started();
   }
 
+  /** As {@link #startNodes}, with five nodes and five replicas. */
+  public static ProcessCluster startFiveNodes(
+      Processes processes, Map<String, Path> directories, int ranges) {
+    return new ProcessCluster(processes, Kind.FIVE_NODES, directories, ranges, "").started();
+  }
+
   /** As {@link #startNodes}, with an earlier release. */
   public static ProcessCluster startEarlierNodes(Processes processes, Path jar) {
     return new ProcessCluster(processes, Kind.NODES, Map.of(), RANGES, "").startedFrom(jar);
@@ -308,12 +314,12 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** The {@code host:port} of each initial shard. */
   public List<String> shardAddresses() {
-    return layout.shardAddresses(SHARDS);
+    return layout.shardAddresses(layout.shards());
   }
 
   /** The {@code host:port} of every possible shard, running or not. */
   public List<String> possibleShardAddresses() {
-    return layout.shardAddresses(isOfNodes() ? SHARDS : MAX_SHARDS);
+    return layout.shardAddresses(isOfNodes() ? layout.shards() : MAX_SHARDS);
   }
 
   /** The {@code host:port} of each initial shard's metrics endpoint. */
