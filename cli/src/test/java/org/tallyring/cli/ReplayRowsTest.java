@@ -318,6 +318,8 @@ final class ReplayRowsTest {
           {'k':'a','n':'0:01:00'} # `` # a 60 # count as seconds
           k,n~a,0:00:01.250 # --scale 3 --decimal-mark comma # a 1.250 # count as seconds
           k,n~a,0:00:29~b,0:00:30 # --where n>=30 # b 30 # skipped 1 row
+          k,n~a,06:48.0~b,1:27.452~c,90:00.5 # --scale 3 # a 408.000;b 87.452;c 5400.500 # 06:48.0 is 408.0
+          k,n~a,1~b,1:60.5 # `` # a 1 # 1:60.5 (expected: a 64-bit integer)
           k,n~a,1~b,09:10 # `` # a 1 # a duration of two parts is ambiguous
           k,n~a,1~b,1:60:00 # `` # a 1 # 1:60:00 (expected: a 64-bit integer)
           """)

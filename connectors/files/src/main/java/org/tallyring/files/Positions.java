@@ -116,7 +116,7 @@ record Positions(
             metric == ABSENT ? null : text(fields, metric, columns.metric()),
             delta == ABSENT ? null : number(fields, delta, columns.delta()),
             cells,
-            list == null || !columns.hasNumbers() ? Set.of() : list.nextOmitted(line),
+            list == null ? Set.of() : list.nextOmitted(line),
             /* retracts= */ false);
     List<String> key = new ArrayList<>(keys.size());
     for (int i = 0; i < keys.size(); i++) {

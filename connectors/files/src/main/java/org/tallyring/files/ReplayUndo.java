@@ -78,8 +78,10 @@ public final class ReplayUndo implements AutoCloseable {
     List<RuntimeException> failures = new ArrayList<>();
     Set<String> mismatched = new HashSet<>();
     // 0.4.0 gave change events other event ids and times, even without an amount.
+    // Until 0.7.0, each element of a list of labels counted.
     boolean readingsDiffer =
         plan.columns().hasNumbers()
+            || !plan.columns().labels().isEmpty()
             || plan.columns().changes()
             || plan.columns().rows().where().stream().anyMatch(RowCondition::isNumeric);
     for (Pass reading : readingsDiffer ? EnumSet.allOf(Pass.class) : Set.of(Pass.DETECTED)) {

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param changes whether the records are Debezium's change events
  * @param decimalMark that of all numbers in strings; null if it is not given
  * @param nulls the words that stand for an empty cell
- * @param legacy whether to compute amounts as release 0.4.0 did, which undoing its imports needs
+ * @param legacy whether to compute amounts as release 0.4.0 did, and lists of labels as 0.7.0 did,
+ *     which undoing their imports needs
  */
 public record InputColumns(
     List<ColumnRef> keys,

@@ -141,10 +141,12 @@ final class JsonObjectReader implements JsonEvents {
       handler.leftOut(line);
     } else if (elements.isEmpty()) {
       // The row omits the amounts of the elements, so their operands are not missing.
-      elements.add(
+      @Nullable String[] row =
           Arrays.stream(names)
               .map(name -> name != null && depth(name) > 0 ? "0" : null)
-              .toArray(String[]::new));
+              .toArray(String[]::new);
+      Arrays.fill(row, FIRST_LABEL, firstCondition, null);
+      elements.add(row);
     }
     int ordinal = 0;
     for (@Nullable String[] element : elements) {
@@ -234,7 +236,7 @@ final class JsonObjectReader implements JsonEvents {
             firstOperand == names.length
                 ? List.of()
                 : Arrays.stream(row, firstOperand, names.length).map(String::valueOf).toList(),
-            list == null || !columns.hasNumbers() ? Set.of() : list.nextOmitted(line),
+            list == null ? Set.of() : list.nextOmitted(line),
             retracts);
     if (retracts && !isEmpty(row[EVENT_ID])) {
       row[EVENT_ID] += "-";

@@ -2,10 +2,13 @@ package org.tallyring.mapping;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,14 +22,22 @@ public final class ListAmounts {
   /** Stands for the metric of {@code --delta}, which only the row may know. */
   private static final String DELTA = "";
 
+  private static final String OUTSIDE_LIST =
+      "amount %s is outside the list of record %d, and would count once per element. Count it separately, with a key and labels from outside the list";
+  private static final String SEVERAL_VALUES =
+      "label column %1$s has several values in record %2$d, whose key would count once per value. Remove the label. To count each value too, import another metric with %1$s as a part of its key";
+
   private final Set<String> perRecord = new HashSet<>();
   private final Set<String> perElement = new HashSet<>();
   private final Multiset<String> events = HashMultiset.create();
   private final boolean selectsElements;
   private final boolean hasOuterId;
 
-  /** An amount of the record that belongs to none of its rows. */
-  private @Nullable String unassignable;
+  /** Whether the list holds nothing but labels, and so describes one event instead of several. */
+  private final boolean hasOnlyLabels;
+
+  /** The error of a second row, by its line, if an amount belongs to none of the rows. */
+  private @Nullable LongFunction<String> unassignable;
 
   private boolean isEmpty;
   private int rows;
@@ -51,17 +62,24 @@ public final class ListAmounts {
     int selection = Math.max(id, deepest.applyAsInt(columns.rows().columns().stream()));
     selectsElements = selection > 0;
     hasOuterId = id < all;
+    int event = Math.max(numbers, Math.max(subject, selection));
+    hasOnlyLabels = event == 0 && all > 0 && !columns.legacy();
     for (String metric : AmountParser.fixedMetrics(columns, DELTA)) {
       List<ColumnRef> read =
           columns.numbersOf(metric).stream().map(columns.numbers()::get).toList();
       int own = read.isEmpty() ? Math.max(target, selection) : deepest.applyAsInt(read.stream());
-      // In the second case each key inherits the amount, as the tags of a post do its views.
-      if (own == all || (own == numbers && subject == all) || columns.legacy()) {
+      if (read.isEmpty() && event < all && !columns.legacy()) {
+        ColumnRef label =
+            Collections.max(columns.labels().values(), Comparator.comparingInt(depth));
+        unassignable = line -> SEVERAL_VALUES.formatted(label.text(), line);
+      } else if (own == all || (own == numbers && subject == all) || columns.legacy()) {
+        // In the second case each key inherits the amount, as the tags of a post do its views.
         perElement.add(metric);
       } else if (own == 0 && target == 0) {
         perRecord.add(metric);
       } else {
-        unassignable = read.isEmpty() ? metric : read.get(0).text();
+        String amount = read.isEmpty() ? metric : read.get(0).text();
+        unassignable = line -> OUTSIDE_LIST.formatted(amount, line);
       }
     }
   }
@@ -71,7 +89,7 @@ public final class ListAmounts {
     events.clear();
     rows = 0;
     isEmpty = elements == 0;
-    return isEmpty && !perRecord.isEmpty() && !selectsElements ? 1 : elements;
+    return isEmpty && (hasOnlyLabels || (!perRecord.isEmpty() && !selectsElements)) ? 1 : elements;
   }
 
   /**
@@ -84,12 +102,7 @@ public final class ListAmounts {
       return isEmpty ? perElement : Set.of();
     }
     if (unassignable != null) {
-      throw new MappingException(
-          "amount "
-              + unassignable
-              + " is outside the list of record "
-              + line
-              + ", and would count once per element. Count it separately, with a key and labels from outside the list");
+      throw new MappingException(unassignable.apply(line));
     }
     return perRecord;
   }

@@ -23,7 +23,7 @@ public final class NumberReader {
   private static final Pattern DEBIT_OR_CREDIT =
       Pattern.compile("(?is)[CD]R\\.? ?\\d.*|.*\\d ?[CD]R\\.?");
 
-  private static final Pattern SHORT_DURATION = Pattern.compile("\\d+:\\d\\d([.,]\\d+)?");
+  private static final Pattern SHORT_DURATION = Pattern.compile("\\d+:\\d\\d");
   private static final Pattern WORD = Pattern.compile("\\P{Nd}{1,40}");
 
   private final InputColumns columns;
@@ -140,7 +140,7 @@ public final class NumberReader {
       return "; this file keeps the notations of the release that began to import it";
     }
     if (!isBasic && SHORT_DURATION.matcher(cell.strip()).matches()) {
-      return "; a duration of two parts is ambiguous, so write it as H:MM:SS";
+      return "; a duration of two parts is ambiguous, so write it as H:MM:SS or M:SS.0";
     }
     if (WORD.matcher(cell.strip()).matches()) {
       return nullAdvice(column, cell.strip());

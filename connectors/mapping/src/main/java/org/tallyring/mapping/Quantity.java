@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A number as programs, shops and spreadsheets write it: {@code 4E+00}, {@code 1 250}, {@code
- * 1.250,50 EUR} or {@code ($19.99)}. A duration such as {@code 02:09:10} is its seconds.
+ * 1.250,50 EUR} or {@code ($19.99)}. A duration such as {@code 02:09:10} or {@code 06:48.0} is its
+ * seconds.
  *
  * @param value the number if its decimal mark is {@code mark}
  * @param mark null if it reads the same with both marks
@@ -67,9 +68,9 @@ public record Quantity(
   /** With a currency, a trailing minus needs decimals, because Fr. 5- may mean Fr. 5.- */
   private static final Pattern NEGATIVE = Pattern.compile("\\((.*)\\)|-(.*)|(.*[.,]\\d+) ?-");
 
-  /** Needs all three parts, because 09:10 may be minutes and seconds, or hours and minutes. */
+  /** Two parts need a fraction, because 09:10 may be minutes and seconds, or hours and minutes. */
   private static final Pattern DURATION =
-      Pattern.compile("(-?)(\\d{1,9}):([0-5]\\d):([0-5]\\d(?:[.,]\\d+)?)");
+      Pattern.compile("(-?)(\\d{1,9}):(?:([0-5]\\d):|(?=\\d\\d[.,]))([0-5]\\d(?:[.,]\\d+)?)");
 
   private static final Pattern DIGIT = Pattern.compile("\\d");
   private static final Pattern NO_CENTS = Pattern.compile("(?<=\\d[.,])--?$");
@@ -147,7 +148,9 @@ public record Quantity(
 
   /** The fraction of a second is never ambiguous, and says nothing about other cells. */
   private static Quantity seconds(MatchResult duration) {
-    long minutes = Long.parseLong(duration.group(2)) * 60 + Long.parseLong(duration.group(3));
+    long first = Long.parseLong(duration.group(2));
+    long minutes =
+        duration.group(3) == null ? first : first * 60 + Long.parseLong(duration.group(3));
     BigDecimal seconds =
         new BigDecimal(duration.group(4).replace(',', '.')).add(BigDecimal.valueOf(minutes * 60));
     return new Quantity(

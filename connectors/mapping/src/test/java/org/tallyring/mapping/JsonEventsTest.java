@@ -164,6 +164,25 @@ final class JsonEventsTest {
   }
 
   @Test
+  void aListOfLabelsCountsItsRecordOnceOrIsRejected() throws IOException {
+    for (Map<String, List<String>> options :
+        List.of(
+            options("key=who", "label=tag=tags"),
+            options("key=who", "amount=units", "label=tag=tags"))) {
+      assertThat(map(options, "{'who':'a','tags':['x']}", "{'who':'b','tags':[]}"))
+          .containsExactly("a units=1 {tag=x}", "b units=1 {tag=}");
+      assertThatThrownBy(() -> map(options, "{'who':'a','tags':['x','y']}"))
+          .isInstanceOf(MappingException.class)
+          .hasMessageContaining("label column tags has several values");
+    }
+    assertThat(
+            map(
+                options("key=who", "amount=units", "amount=revenue=items.n", "label=sku=items.sku"),
+                "{'who':'a','items':[{'sku':'x','n':1},{'sku':'y','n':2}]}"))
+        .containsExactly("a units=1 revenue=1.00 {sku=x}", "a units=1 revenue=2.00 {sku=y}");
+  }
+
+  @Test
   void eachKeyOfAListInheritsTheOnlyAmount() throws IOException {
     assertThat(map(options("key=tags", "delta=views"), "{'tags':['a','b'],'views':7}"))
         .containsExactly("a units=7 {}", "b units=7 {}");
