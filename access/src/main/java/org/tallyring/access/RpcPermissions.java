@@ -106,6 +106,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getRemoveBookieMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getAcceptBookieLossMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getDrainShardMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getCancelDrainMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getRebalanceMethod(), CHANGE_CLUSTER);
     // These read whole journals, which contain the keys and users of all namespaces.
     put(AdminServiceGrpc.getVerifyRangesMethod(), CHANGE_CLUSTER);

@@ -56,6 +56,7 @@ final class RpcPermissionsTest {
       AdminService/AcceptBookieLoss: admin:* peer
       AdminService/AddLabel: admin:shop admin:* peer
       AdminService/BackUpRange: admin:* peer
+      AdminService/CancelDrain: admin:* peer
       AdminService/CountReplicas: admin:* peer
       AdminService/CreateMetric: admin:shop admin:* peer
       AdminService/CreateNamespace: admin:shop admin:* peer

@@ -159,6 +159,8 @@ final class FakeCluster implements AutoCloseable {
   /** The owner of all ranges for each of the next topology polls; shard-1 once it is empty. */
   private final Queue<String> ownerPerPoll = new ConcurrentLinkedQueue<>();
 
+  private final Queue<MemberState> statePerPoll = new ConcurrentLinkedQueue<>();
+
   private volatile @Nullable NamespaceDefinition createdAfterListing;
   private volatile int rangesIncluded = RANGES;
 
@@ -257,6 +259,11 @@ final class FakeCluster implements AutoCloseable {
   /** Makes the next {@code polls} topology polls report another owner for all ranges. */
   void moveFrom(String owner, int polls) {
     ownerPerPoll.addAll(Collections.nCopies(polls, owner));
+  }
+
+  /** Makes the next topology polls list shard-2, each in one state. */
+  void reportStates(MemberState... states) {
+    statePerPoll.addAll(List.of(states));
   }
 
   /** Queues a Rebalance response. Once the queue is empty, responses have no moves. */
@@ -365,6 +372,9 @@ final class FakeCluster implements AutoCloseable {
                     .setWeight(1)
                     .setState(MemberState.MEMBER_STATE_ACTIVE));
     topology.addAllGoneShards(gone);
+    if (!statePerPoll.isEmpty()) {
+      topology.addShardsBuilder().setId("shard-2").setState(statePerPoll.poll());
+    }
     String owner = ownerPerPoll.isEmpty() ? "shard-1" : ownerPerPoll.poll();
     for (int i = 0; i < RANGES; i++) {
       topology.addRanges(

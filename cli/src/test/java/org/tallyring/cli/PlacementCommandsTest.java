@@ -47,6 +47,18 @@ final class PlacementCommandsTest {
   }
 
   @Test
+  void aWaitingDrainFailsOnceItIsCancelled() {
+    cluster.moveFrom("shard-2", 3);
+    cluster.reportStates(
+        MemberState.MEMBER_STATE_ACTIVE,
+        MemberState.MEMBER_STATE_DRAINING,
+        MemberState.MEMBER_STATE_JOINING);
+    Shell.Outcome drain = run("drain", "shard-2");
+    assertThat(drain.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(drain.err()).contains("drain shard-2: cancelled");
+  }
+
+  @Test
   void drainTimeoutReportsTheRemainingRanges() {
     cluster.moveFrom("shard-2", 1_000);
     Shell.Outcome drain = run("drain", "shard-2", "--timeout", "300ms");

@@ -110,6 +110,17 @@ final class ShardLifecycleIT {
           .matches(".*\t0\t(true|false)\tDRAINING\t" + System.getProperty("tally.version"));
       assertThat(tally.run("drain", "shard-7").exitCode()).isEqualTo(1);
 
+      assertThat(tally.run("drain", "shard-2", "--cancel").stdout())
+          .isEqualTo("shard-2 is no longer draining, and gets its share back\n");
+      awaitShare("shard-2");
+      await("shard-2 to be active")
+          .until(
+              () -> tally.run("shards", "--output", "tsv").lines().get(1).contains("\tACTIVE\t"));
+      probes.awaitWrites();
+      assertThat(tally.run("drain", "shard-2", "--cancel", "--output", "tsv").stdout())
+          .isEqualTo("shard-2\tfalse\n");
+      tally.run("drain", "shard-2").assertSuccess();
+
       assertThat(cluster.role("shard-2").terminate()).as("exit code").isZero();
       cluster.restart("shard-2");
       TallyProcess restarted = cluster.role("shard-2");

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.annotation.Delete;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Post;
@@ -25,6 +26,7 @@ import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CancelDrainRequest;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.DrainShardRequest;
 import org.tallyring.proto.v1.RangeMove;
@@ -90,6 +92,26 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
                 parameters
                     .reply()
                     .with(Json.object().put("shard", shard).put("left", response.getRangesLeft())));
+  }
+
+  /** Cancels the drain of a shard, which then gets its share back. */
+  @Delete("/v1/shards/{shard}/drain")
+  @PermissionOf("AdminService/CancelDrain")
+  public CompletableFuture<HttpResponse> cancelDrain(
+      ServiceRequestContext context, @Param("shard") String shard) {
+    Parameters parameters = new Parameters(context, List.of());
+    return admin
+        .call(
+            AdminServiceGrpc.getCancelDrainMethod(),
+            CancelDrainRequest.newBuilder().setShardId(shard).build())
+        .thenApply(
+            response ->
+                parameters
+                    .reply()
+                    .with(
+                        Json.object()
+                            .put("shard", shard)
+                            .put("cancelled", response.getCancelled())));
   }
 
   /** Rebalances the ranges, or only returns the planned moves in a dry run. */

@@ -9,6 +9,7 @@ import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.v1.CancelDrainRequest;
 import org.tallyring.proto.v1.DrainShardRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -19,14 +20,15 @@ import picocli.CommandLine.Parameters;
     name = "drain",
     description = {
       "Hands off all ranges of a shard, and reports when the shard can be stopped.",
-      "After a restart, the shard is assigned ranges again."
+      "After --cancel or a restart, the shard is assigned ranges again."
     },
     footer = {
       "",
       "Examples:",
       "  tally drain shard-2",
       "  tally drain shard-2 --no-wait",
-      "TSV columns: shard, ranges handed off, ranges left."
+      "  tally drain shard-2 --cancel",
+      "TSV columns: shard, ranges handed off, ranges left. With --cancel: shard, whether it was draining."
     })
 public final class DrainCommand implements Callable<Integer> {
 
@@ -42,6 +44,12 @@ public final class DrainCommand implements Callable<Integer> {
   private boolean noWait;
 
   @Option(
+      names = "--cancel",
+      description =
+          "End the drain and return immediately. The shard gets its share of the ranges back.")
+  private boolean cancel;
+
+  @Option(
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "10m",
@@ -55,6 +63,10 @@ public final class DrainCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (ServerConnection connection = server.connection()) {
+      if (cancel) {
+        cancel(connection);
+        return ExitCode.DONE;
+      }
       RangeMoves moves =
           new RangeMoves(console, connection, DurationOption.parse("--timeout", timeout));
       int left =
@@ -65,12 +77,27 @@ public final class DrainCommand implements Callable<Integer> {
       if (noWait) {
         print(0, left);
       } else {
-        int seen =
-            moves.await("drain " + shard, topology -> RangeMoves.countOnShard(topology, shard));
+        int seen = moves.awaitDrain("drain " + shard, shard);
         print(Math.max(left, seen), 0);
       }
     }
     return ExitCode.DONE;
+  }
+
+  private void cancel(ServerConnection connection) {
+    CancelDrainRequest request = CancelDrainRequest.newBuilder().setShardId(shard).build();
+    boolean cancelled = connection.admin(stub -> stub.cancelDrain(request)).getCancelled();
+    if (output.format() == OutputFormat.TABLE) {
+      console.println(
+          shard
+              + (cancelled
+                  ? " is no longer draining, and gets its share back"
+                  : " is not draining"));
+      return;
+    }
+    Listing listing = new Listing("drains", "shard", "cancelled");
+    listing.add(shard, cancelled);
+    listing.print(output.format(), console.out());
   }
 
   private void print(int handedOff, int left) {

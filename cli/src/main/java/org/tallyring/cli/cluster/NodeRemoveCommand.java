@@ -77,8 +77,7 @@ public final class NodeRemoveCommand implements Callable<Integer> {
         replication.awaitReplicas();
         DrainShardRequest drain = DrainShardRequest.newBuilder().setShardId(node.shardId()).build();
         connection.admin(stub -> stub.drainShard(drain));
-        moves.await(
-            "drain " + node.id(), topology -> RangeMoves.countOnShard(topology, node.shardId()));
+        moves.awaitDrain("drain " + node.id(), node.shardId());
         console.note(
             node.id() + " is drained. Stop it now, and keep its disk until this command ends");
         replication.awaitStop(node.bookieId());

@@ -2,6 +2,7 @@ package org.tallyring.cli.cluster;
 
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -10,6 +11,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
@@ -72,6 +74,24 @@ final class RangeMoves {
     return total;
   }
 
+  /** As {@link #await}, until a shard has no ranges. Also fails if its drain ends before that. */
+  int awaitDrain(String task, String shard) {
+    // The first topologies may be older than the drain request.
+    AtomicBoolean hasBegun = new AtomicBoolean();
+    return await(
+        task,
+        topology -> {
+          for (ShardMember member : topology.getShardsList()) {
+            boolean draining = member.getState() == MemberState.MEMBER_STATE_DRAINING;
+            if (member.getId().equals(shard) && hasBegun.getAndSet(draining) && !draining) {
+              throw CliException.failed(
+                  task + ": cancelled, or ended by a restart. Do not stop the shard yet");
+            }
+          }
+          return countOnShard(topology, shard);
+        });
+  }
+
   private Topology topology() {
     return connection
         .callWithin(
@@ -84,7 +104,7 @@ final class RangeMoves {
   }
 
   /** Counts the ranges that a shard owns or is assigned. */
-  static int countOnShard(Topology topology, String shard) {
+  private static int countOnShard(Topology topology, String shard) {
     return (int)
         topology.getRangesList().stream()
             .filter(range -> range.getOwner().equals(shard) || range.getAssigned().equals(shard))

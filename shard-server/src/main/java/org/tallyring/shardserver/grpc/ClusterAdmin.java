@@ -57,6 +57,7 @@ public final class ClusterAdmin {
     var placement =
         new PlacementEndpoint(shardId, watch, new Drains(routing.coordination), rebalancer, peers);
     admin.guarded(AdminServiceGrpc.getDrainShardMethod(), placement::drain);
+    admin.guarded(AdminServiceGrpc.getCancelDrainMethod(), placement::cancelDrain);
     admin.unary(AdminServiceGrpc.getRebalanceMethod(), placement::rebalance);
 
     var storage =

@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.v1.CancelDrainRequest;
+import org.tallyring.proto.v1.CancelDrainResponse;
 import org.tallyring.proto.v1.DrainShardRequest;
 import org.tallyring.proto.v1.DrainShardResponse;
 import org.tallyring.proto.v1.ErrorReason;
@@ -52,6 +54,11 @@ final class PlacementEndpoint {
   CompletableFuture<DrainShardResponse> drain(DrainShardRequest request) {
     return Calls.mapStoreFailure(drains.add(request.getShardId()))
         .thenApply(left -> DrainShardResponse.newBuilder().setRangesLeft(left).build());
+  }
+
+  CompletableFuture<CancelDrainResponse> cancelDrain(CancelDrainRequest request) {
+    return Calls.mapStoreFailure(drains.remove(request.getShardId()))
+        .thenApply(removed -> CancelDrainResponse.newBuilder().setCancelled(removed).build());
   }
 
   /** Runs the request on the controller, which may be this shard. */

@@ -60,9 +60,15 @@ final class MemberLifecycle {
   synchronized void follow(ClusterView view) {
     Member seen = view.registered().get(member.getId());
     boolean isSeen = seen != null && seen.getIncarnation() == member.getIncarnation();
+    boolean isDrained = view.draining().contains(member.getId());
+    // A view omits the drain of a suspected shard too, which does not cancel it.
     if (isSeen
-        && view.draining().contains(member.getId())
-        && state.next().contains(MemberState.DRAINING)) {
+        && state == MemberState.DRAINING
+        && !isDrained
+        && view.members().containsKey(member.getId())) {
+      transitionTo(MemberState.JOINING);
+    }
+    if (isSeen && isDrained && state.next().contains(MemberState.DRAINING)) {
       transitionTo(MemberState.DRAINING);
     } else if (state == MemberState.JOINING && view.servesItsShare(member.getId())) {
       transitionTo(MemberState.ACTIVE);

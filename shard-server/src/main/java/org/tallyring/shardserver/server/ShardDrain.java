@@ -31,7 +31,8 @@ final class ShardDrain {
   void await(Duration timeout) {
     CountDownLatch done = new CountDownLatch(1);
     try {
-      new Drains(coordination).add(shardId).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
+      Drains drains = new Drains(coordination);
+      drains.add(shardId).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
       log.info("{}: handing off its ranges before stopping", shardId);
       coordination.listenToSession(
           state -> {
@@ -46,6 +47,10 @@ final class ShardDrain {
                 if (view.rangesOwnedOrAssigned(shardId) == 0
                     || view.otherEligibleShards(shardId).isEmpty()) {
                   done.countDown();
+                } else if (!view.draining().contains(shardId)) {
+                  // An operator can cancel the drain, but not the shutdown. After a failure, the
+                  // next view retries.
+                  var unused = drains.add(shardId);
                 }
               });
       if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {

@@ -61,7 +61,9 @@ public enum Problem {
       Severity.WARNING, "Correct the clock. If it is right now, run `tally repair --time`"),
   JOURNAL_AHEAD(Severity.WARNING, "Check the clocks. If they are right, run `tally repair --time`"),
   CERTIFICATE_EXPIRING(Severity.WARNING, CertificateFiles.RENEWAL_ADVICE),
-  NODE_DRAINED(Severity.WARNING, "Restart it to give it ranges again, or stop and remove it"),
+  NODE_DRAINED(
+      Severity.WARNING,
+      "Restart it or run tally drain SHARD --cancel to give it ranges again, or stop and remove it"),
   RELEASE_TOO_OLD(Severity.WARNING, "Stop it now, and upgrade it"),
   ARCHIVE_LAGS(
       Severity.WARNING,

@@ -14,6 +14,7 @@ import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.Drain;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.CancelDrainRequest;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
@@ -299,6 +300,25 @@ final class AdminTest {
             Drain.newBuilder().setShardId(SECOND).setIncarnation(SECOND.hashCode()).build());
     assertThat(stored.getOwners(2)).as("what the controller decides").isEqualTo(SECOND);
     assertThat(cluster.coordination.assignment().version()).isEqualTo(version);
+  }
+
+  private boolean cancelDrain(String shard) {
+    return admin
+        .cancelDrain(CancelDrainRequest.newBuilder().setShardId(shard).build())
+        .getCancelled();
+  }
+
+  @Test
+  void cancelsADrainOnce() {
+    drain(SECOND);
+    assertThat(cancelDrain(FIRST)).isFalse();
+    assertThat(cluster.coordination.assignment().value().getDrainsList()).hasSize(1);
+
+    assertThat(cancelDrain(SECOND)).isTrue();
+    assertThat(cluster.coordination.assignment().value().getDrainsList()).isEmpty();
+    assertThat(cancelDrain(SECOND)).isFalse();
+    assertRejected(
+        Code.NOT_FOUND, ErrorReason.ERROR_REASON_SHARD_NOT_FOUND, () -> cancelDrain("shard-9"));
   }
 
   @Test

@@ -75,6 +75,21 @@ final class MemberLifecycleTest {
   }
 
   @Test
+  void joinsAgainAfterACancelledDrain() {
+    assign(5);
+    lifecycle.join();
+    lifecycle.follow(view());
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_DRAINING");
+
+    assign(4);
+    lifecycle.follow(view());
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_JOINING");
+    serve();
+    lifecycle.follow(view());
+    assertThat(lifecycle.hasJoined()).isTrue();
+  }
+
+  @Test
   void republishesALostUpdate() {
     assign(4);
     serve();

@@ -55,6 +55,7 @@ final class RestAuthorizerTest {
       DELETE /v1/namespaces/{namespace}/thresholds/{rule}: admin:shop admin:*
       DELETE /v1/namespaces/{namespace}/webhooks/{webhook}: admin:shop admin:*
       DELETE /v1/session: everybody
+      DELETE /v1/shards/{shard}/drain: admin:*
       DELETE /v1/snapshots/{snapshot}: admin:shop admin:*
       GET /healthz: everybody
       GET /livez: everybody

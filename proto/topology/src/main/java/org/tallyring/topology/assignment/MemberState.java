@@ -21,7 +21,7 @@ public enum MemberState {
     return switch (this) {
       case JOINING -> EnumSet.of(ACTIVE, DRAINING, LEFT, DEAD);
       case ACTIVE -> EnumSet.of(DRAINING, LEFT, DEAD);
-      case DRAINING -> EnumSet.of(LEFT, DEAD);
+      case DRAINING -> EnumSet.of(JOINING, LEFT, DEAD);
       case LEFT, DEAD -> EnumSet.of(JOINING);
     };
   }

@@ -16,7 +16,7 @@ final class MemberStateTest {
           MemberState.ACTIVE,
           Set.of(MemberState.DRAINING, MemberState.LEFT, MemberState.DEAD),
           MemberState.DRAINING,
-          Set.of(MemberState.LEFT, MemberState.DEAD),
+          Set.of(MemberState.JOINING, MemberState.LEFT, MemberState.DEAD),
           MemberState.LEFT,
           Set.of(MemberState.JOINING),
           MemberState.DEAD,
