@@ -164,7 +164,8 @@ export class Client {
   topK(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
   topK(metric: string, options?: RankingOptions): Promise<Result>;
   topK(metric: string, options?: RankingOptions): Promise<Result> {
-    return this.#get(metric, "top-k", options, { by: options?.by ?? "key", k: options?.k ?? 1_000 });
+    const k = options?.k ?? (options?.key ? 1_000 : 10);
+    return this.#get(metric, "top-k", options, { ...options, by: options?.by ?? "key", k });
   }
 
   /** Returns a key's `count`, which includes every acknowledged increment. */
@@ -174,7 +175,12 @@ export class Client {
 
   /** Returns a key's `rank`, with neighbors in `above` and `below`. */
   rank(metric: string, key: string, options?: QueryOptions): Promise<Result> {
-    return this.#get(metric, "ranks", { ...options, key });
+    return this.#get(metric, "ranks", { ...options, key }, { ...options, rank_of: key });
+  }
+
+  /** Returns the `rank` of a value of a label among its other values, with neighbors in `above` and `below`. */
+  rankOfValue(metric: string, label: string, value: string, options?: QueryOptions): Promise<Result> {
+    return this.query({ ...options, metric, by: label, value });
   }
 
   /** Returns up to 1,000 keys in `items`, in the given order, each with its `rank` among all keys. */
@@ -188,7 +194,7 @@ export class Client {
   ranking(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
   ranking(metric: string, options?: RankingOptions): Promise<Result>;
   ranking(metric: string, options?: RankingOptions): Promise<Result> {
-    return this.#get(metric, "ranking", options, { page_size: options?.page_size ?? 100 });
+    return this.#get(metric, "ranking", options, { ...options, page_size: options?.page_size ?? 100 });
   }
 
   /** Returns the `points` of a key, or of the total without one. */
@@ -265,7 +271,7 @@ export class Client {
     return wait(call, (resolve) => this.#recorder.flush(resolve, batches), late);
   }
 
-  /** For a ranking, `general` has the parameters that make the general query equivalent to its route. */
+  /** For a ranking or rank, `general` is the general query that is equivalent to its route. */
   async #get(metric: string, route: string, options: Query & CallOptions = {}, general?: Query): Promise<Result> {
     if (Array.isArray(options.key) && options.key.length === 0) {
       if (!general || options.by || options.step) {
@@ -282,8 +288,8 @@ export class Client {
     }
     // The server reads a plus sign in `score` as itself, not as a space.
     const encoded = search.toString().replaceAll("+", "%20");
-    if (general && options.key && encoded.length > MAX_KEYS_IN_URI) {
-      return this.query({ ...options, ...general, metric });
+    if (general && (options.key ?? options.except) && encoded.length > MAX_KEYS_IN_URI) {
+      return this.query({ ...general, metric });
     }
     return this.#call(
       { path: `${this.#settings.path}/metrics/${encodeURIComponent(metric)}/${route}?${encoded}` },

@@ -6,23 +6,28 @@ import type { Amount } from "./increment.js";
 export type Count = string;
 
 type List = string | readonly string[];
+/** A number is epoch milliseconds. */
+type Time = string | Date | number;
 type Period = "hour" | "day" | "week" | "month" | "quarter" | "year";
 
 /** The parameters of the query methods. The server rejects those that a query does not support. */
 export interface QueryParameters {
   window?: Period | "all";
   last?: string;
-  at?: string | Date;
-  start?: string | Date;
-  end?: string | Date;
+  at?: Time;
+  start?: Time;
+  end?: Time;
   align?: "around";
   where?: List;
   prefix?: string;
   contains?: string;
   search?: string;
+  /** The keys to exclude. */
+  except?: List;
   filter_scope?: "all" | "metric";
   by?: List;
-  step?: "bucket" | "minute" | Period;
+  step?: "bucket" | "minute" | Period | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
+  top?: "overall";
   include?: List;
   score?: string;
   keys?: boolean;
@@ -48,6 +53,7 @@ export interface Query extends QueryParameters {
   key?: List;
   rank_of?: string;
   ranks_of?: List;
+  value?: string;
   trending?: boolean;
   anomalies?: boolean;
   cohorts?: boolean;

@@ -84,6 +84,23 @@ test("a server without the ranks of several keys needs an upgrade", async (t) =>
   await assert.rejects(connect(t, server).client.ranks("m", ["a", "b"]), { reason: "UPGRADE_REQUIRED" });
 });
 
+test("many excluded keys, and the rank of a label value, are general queries", async (t) => {
+  const server = await fakeServer(t);
+  const { client } = connect(t, server);
+  const except = Array.from({ length: 1_000 }, (_, i) => `player-${i}`);
+  await client.topK("m", { except });
+  await client.rank("m", "a", { except });
+  await client.rankOfValue("m", "team", "gold");
+  assert.deepEqual(
+    server.requests.map(({ body }) => body),
+    [
+      { metric: "m", except, by: "key", k: 10 },
+      { metric: "m", except, rank_of: "a" },
+      { metric: "m", by: "team", value: "gold" },
+    ],
+  );
+});
+
 test("the CommonJS build sends requests", async (t) => {
   const { Client } = createRequire(import.meta.url)("../dist/cjs/index.js");
   const server = await fakeServer(t, [respond(200, { total: "7" })]);

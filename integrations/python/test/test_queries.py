@@ -74,6 +74,24 @@ class QueryTest(ClientTestCase):
             self.client().ranks("m", ["a", "b"])
         self.assertEqual(raised.exception.reason, "UPGRADE_REQUIRED")
 
+    def test_excluded_keys_are_repeated_or_sent_in_a_body(self):
+        client = self.client()
+        many = [f"player-{i}" for i in range(1_000)]
+        client.top_k("m", except_=["c", "a,b"])  # The fake keeps the last of repeated parameters.
+        client.rank("m", by="team", value="gold", except_=[])
+        client.top_k("m", except_=many)
+        client.rank("m", "a", except_=many)
+        requests = self.server.requests
+        self.assertEqual(
+            [request.parameters for request in requests[:2]],
+            [{"except": "a,b"}, {"by": "team", "value": "gold"}],
+        )
+        query = {"metric": "m", "except": many}
+        self.assertEqual(
+            [request.body for request in requests[2:]],
+            [query | {"by": "key"}, query | {"rank_of": "a"}],
+        )
+
     def test_bodies_have_exact_numbers(self):
         client = self.client(namespace="shop")
         minimum = Decimal("-92233720368547758.07")

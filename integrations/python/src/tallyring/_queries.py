@@ -19,6 +19,7 @@ D = TypeVar("D")
 TIMEOUT = 15.0
 # A longer list of keys is sent in a body. nginx limits a URI to 8 KiB by default.
 _MAX_KEYS_IN_URI = 6_000
+_KEY_LISTS = ("key", "except")
 
 
 class Row(TypedDict, total=False):
@@ -87,6 +88,7 @@ class Queries(ABC, Generic[R, D]):
     """Maps methods to routes. `R` is a query's result and `D` a definition, or their awaitables.
 
     Keyword arguments are the REST API's parameters. `timeout` is in seconds and includes retries.
+    The parameter `except` is spelled `except_`, because it is a Python keyword.
     """
 
     def __init__(self, namespace: str) -> None:
@@ -95,11 +97,12 @@ class Queries(ABC, Generic[R, D]):
 
     def query(self, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Runs any query."""
-        return cast("R", self._post(f"{self._path}/query", parameters, timeout))
+        return cast("R", self._post(f"{self._path}/query", _spelled(parameters), timeout))
 
     def top_k(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns the top `k` keys as `items`. With `key`, a list, it ranks only those."""
-        return self._ranked(metric, "top-k", {"by": "key", "k": 1_000}, parameters, timeout)
+        k = 1_000 if parameters.get("key") else None
+        return self._ranked(metric, "top-k", {"by": "key", "k": k}, parameters, timeout)
 
     def total(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns the sum over keys as `total`, or a breakdown `by` a label as `rows`."""
@@ -112,9 +115,16 @@ class Queries(ABC, Generic[R, D]):
         return self._of(metric, "counts", {"key": key, **parameters}, timeout)
 
     def rank(
-        self, metric: str, key: str, *, timeout: float = TIMEOUT, **parameters: Parameter
+        self,
+        metric: str,
+        key: str | None = None,
+        *,
+        timeout: float = TIMEOUT,
+        **parameters: Parameter,
     ) -> R:
-        """Returns a key's `rank`."""
+        """Returns the `rank` of a key, or else of the `value` of the label in `by`."""
+        if _exceeds_uri(parameters):
+            return self._general(metric, {"rank_of": key}, parameters, timeout)
         return self._of(metric, "ranks", {"key": key, **parameters}, timeout)
 
     def ranks(
@@ -200,13 +210,22 @@ class Queries(ABC, Generic[R, D]):
     ) -> R:
         """Runs a ranking. `defaults` make the general query equivalent to its route."""
         keys = parameters.get("key")
-        if isinstance(keys, (list, tuple)):
-            if not (keys or parameters.get("by") or parameters.get("step")):
-                return cast("R", self._return({"items": [], "next_page_token": None}))
-            if len(urlencode({"key": keys}, True, quote_via=quote)) > _MAX_KEYS_IN_URI:
-                given = {name: value for name, value in parameters.items() if value is not None}
-                return self.query(metric=metric, timeout=timeout, **defaults | given)
+        if keys in ([], ()) and not (parameters.get("by") or parameters.get("step")):
+            return cast("R", self._return({"items": [], "next_page_token": None}))
+        if _exceeds_uri(parameters):
+            return self._general(metric, defaults, parameters, timeout)
         return self._of(metric, route, parameters, timeout)
+
+    def _general(
+        self,
+        metric: str,
+        defaults: dict[str, Parameter],
+        parameters: dict[str, Parameter],
+        timeout: float,
+    ) -> R:
+        pairs = [*defaults.items(), *parameters.items()]
+        given = {name: value for name, value in pairs if value is not None}
+        return self.query(metric=metric, timeout=timeout, **given)
 
     def _post(self, path: str, body: Mapping[str, object], timeout: float) -> Any:
         return self._call("POST", path, encode_document(body).encode(), timeout)
@@ -216,17 +235,28 @@ class Queries(ABC, Generic[R, D]):
         return self._get(path, parameters, timeout)
 
     def _get(self, path: str, parameters: dict[str, Parameter], timeout: float) -> R:
-        pairs = [
-            (name, _text(each))
-            for name, value in parameters.items()
-            if value is not None
-            # A key may contain a comma. The server rejects the empty value of an empty list.
-            for each in (
-                value if name == "key" and value and isinstance(value, (list, tuple)) else [value]
-            )
-        ]
-        target = f"{path}?{urlencode(pairs, quote_via=quote)}"
+        target = f"{path}?{_encode(parameters)}"
         return cast("R", self._call("GET", target, None, timeout))
+
+
+def _spelled(parameters: dict[str, Parameter]) -> dict[str, Parameter]:
+    return {"except" if name == "except_" else name: value for name, value in parameters.items()}
+
+
+def _exceeds_uri(parameters: dict[str, Parameter]) -> bool:
+    keys = {name: value for name, value in _spelled(parameters).items() if name in _KEY_LISTS}
+    return len(_encode(keys)) > _MAX_KEYS_IN_URI
+
+
+def _encode(parameters: dict[str, Parameter]) -> str:
+    pairs: list[tuple[str, str]] = []
+    for name, value in _spelled(parameters).items():
+        # A key may contain a comma. The server rejects the empty value of an empty list of `key`.
+        if name in _KEY_LISTS and isinstance(value, (list, tuple)) and (value or name == "except"):
+            pairs += [(name, _text(each)) for each in value]
+        elif value is not None:
+            pairs.append((name, _text(value)))
+    return urlencode(pairs, quote_via=quote)
 
 
 def _text(value: Parameter) -> str:

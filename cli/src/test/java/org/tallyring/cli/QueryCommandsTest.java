@@ -9,6 +9,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.QueryRequest;
@@ -35,6 +36,21 @@ final class QueryCommandsTest {
 
     assertThat(outcome.out()).isEmpty();
     assertThat(outcome.err()).contains("too old for the ranks of several keys");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "top --except a",
+        "rank --by country --value DE --window day --compare previous",
+        "series --step 5m",
+        "series --by key --top overall"
+      })
+  void aNewerOptionFailsIfTheServerIgnoresIt(String command) {
+    Shell.Outcome outcome = run(command);
+
+    assertThat(outcome.out()).isEmpty();
+    assertThat(outcome.err()).contains("the server is too old for");
   }
 
   @Test

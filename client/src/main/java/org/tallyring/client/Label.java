@@ -19,8 +19,8 @@ import org.tallyring.topology.window.WindowLevel;
  *
  * @param level the kind of window; for a span, the kind of bucket that it was computed from; for a
  *     series, its step. {@link WindowLevel#MINUTE} stands for the metric's base resolution
- * @param bucketLength the base resolution, if the result uses it and it is not a minute; otherwise
- *     null
+ * @param bucketLength the base resolution, if the result uses it and it is not a minute; for a
+ *     series with steps of a given length, that length; otherwise null
  * @param isSpan whether the result is a span, not a window or a series. A week is a span of days,
  *     and a quarter or year is a span of months
  * @param start the start, inclusive; null for all time

@@ -1,6 +1,7 @@
 package org.tallyring.client;
 
 import com.google.protobuf.ByteString;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,7 @@ import org.tallyring.proto.v1.FilterScope;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.Ties;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Selections;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.WindowLevel;
@@ -116,6 +118,19 @@ public final class Query {
     return with(request.toBuilder().setSearchBytes(Arguments.key(part)));
   }
 
+  /** See {@link #except(Collection)}. */
+  public Query except(String... keys) {
+    return except(List.of(keys));
+  }
+
+  /**
+   * Reads all keys but these, 0 to 10,000, such as banned players. The ranks of the others close
+   * the gap. Servers before 0.8.0 cause UPGRADE_REQUIRED.
+   */
+  public Query except(Collection<String> keys) {
+    return with(request.toBuilder().addAllExcept(keys.stream().map(Arguments::key).toList()));
+  }
+
   /** Reads only these keys, 1 to 10,000. */
   public Query keys(String... keys) {
     return keys(List.of(keys));
@@ -141,22 +156,32 @@ public final class Query {
 
   /** Groups by minute, hour, day or month. */
   public Query step(WindowLevel step) {
-    return with(request.toBuilder().setStep(Windows.window(step)));
+    return with(request.toBuilder().clearStepLength().setStep(Windows.window(step)));
   }
 
   /** Groups by week, quarter or year. */
   public Query step(CalendarPeriod step) {
-    return with(request.toBuilder().setStep(Windows.window(step)));
+    return with(request.toBuilder().clearStepLength().setStep(Windows.window(step)));
+  }
+
+  /** Groups by steps of a length, which must be a multiple of the metric's base resolution. */
+  public Query step(Duration length) {
+    return with(Selections.withStep(request.toBuilder(), length));
   }
 
   /** Groups by the buckets of the metric's base resolution. */
   public Query stepByBucket() {
-    return with(request.toBuilder().setStep(Window.WINDOW_BUCKET));
+    return with(request.toBuilder().clearStepLength().setStep(Window.WINDOW_BUCKET));
   }
 
   /** Ranks the keys within each group. */
   public Query rankKeys() {
     return with(request.toBuilder().setRankKeys(true));
+  }
+
+  /** Ranks the top keys of the whole time in every step, as the lines of a chart need. */
+  public Query topOverall() {
+    return with(request.toBuilder().setRankKeys(true).setTopOverall(true));
   }
 
   /** Adds the counts of at most 8 other metrics to each row. */
@@ -247,6 +272,16 @@ public final class Query {
   /** Returns a key and 0 to 100 rows on each side of it, instead of the top keys. */
   public Query rankOf(String key, int neighbors) {
     return with(request.toBuilder().setRankOf(Arguments.key(key)).setNeighbors(neighbors));
+  }
+
+  /**
+   * Returns a value of the label in {@link #by} and 0 to 100 rows on each side of it, instead of
+   * the top values. The values of several labels are separated by commas. The {@code keys()} of the
+   * result's total is the number of ranked values.
+   */
+  public Query rankOfValue(String value, int neighbors) {
+    return with(
+        request.toBuilder().setRankOfValueBytes(Arguments.key(value)).setNeighbors(neighbors));
   }
 
   /** See {@link #ranksOf(Collection)}. */

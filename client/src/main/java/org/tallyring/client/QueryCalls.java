@@ -33,6 +33,11 @@ final class QueryCalls {
         "usual counts",
         (request.getExpected() || request.hasAnomalies()) && !response.getExpected());
     rejectIfIgnored("Query.ranksOf()", request.getRanksOfCount() > 0 && !response.getRanksOf());
+    rejectIfIgnored("Query.except()", request.getExceptCount() > 0 && !response.getExcept());
+    rejectIfIgnored(
+        "Query.rankOfValue()", !request.getRankOfValue().isEmpty() && !response.getRankOfValue());
+    rejectIfIgnored("a step of this length", request.hasStepLength() && !response.getStepLength());
+    rejectIfIgnored("Query.topOverall()", request.getTopOverall() && !response.getTopOverall());
     rejectIfIgnored("Query.zeros()", request.getZeros() && !response.getZeros());
     rejectIfIgnored("Query.anyOrder()", request.getAnyOrder() != response.getAnyOrder());
     rejectIfIgnored("Query.offset()", request.getOffset() != response.getOffset());

@@ -55,7 +55,9 @@ final class QueryTest {
                 .ascending()
                 .equalTies(),
             VIEWS.score("buys/views").comparePrevious().rankOf("a", 1).page(5, "token").trending(),
-            VIEWS.ranksOf("a", "b"),
+            VIEWS.ranksOf("a", "b").except("c"),
+            VIEWS.by("country").rankOfValue("DE", 0),
+            VIEWS.step(Duration.ofMinutes(5)).topOverall(),
             VIEWS.expected().anomalies(5),
             Query.cohorts("views", CalendarPeriod.WEEK),
             Query.funnel("views", "buys").anyOrder())
@@ -82,6 +84,7 @@ final class QueryTest {
     assertThat(
             VIEWS.score("2*buys").comparePrevious().score("buys/views").compare(EarlierTime.YEAR))
         .isEqualTo(VIEWS.score("buys/views").compare(EarlierTime.YEAR));
+    assertThat(VIEWS.step(Duration.ofMinutes(5)).stepByBucket()).isEqualTo(VIEWS.stepByBucket());
     assertThat(VIEWS.baselineHours(3).trending(5).trending().toProto().getTrend())
         .isEqualTo(Trend.newBuilder().setBaselineHours(3).setMinCount(5).build());
   }

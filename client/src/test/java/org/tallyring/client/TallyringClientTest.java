@@ -105,6 +105,14 @@ final class TallyringClientTest {
 
       // The fake ignores zeros, as a server of an earlier release does.
       assertThatThrownBy(() -> client.query(query.zeros())).hasMessageContaining("too old");
+      for (Query newer :
+          List.of(
+              query.except("a"),
+              query.rankOfValue("DE", 0),
+              query.step(Duration.ofMinutes(5)),
+              query.topOverall())) {
+        assertThatThrownBy(() -> client.query(newer)).hasMessageContaining("too old");
+      }
       assertThatThrownBy(() -> client.query(query.ranksOf("a", "b")))
           .isInstanceOfSatisfying(
               TallyringException.class,

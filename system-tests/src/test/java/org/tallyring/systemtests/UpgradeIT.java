@@ -100,11 +100,17 @@ final class UpgradeIT {
         TallyringClient earlier = client(cluster, nodes.get(1), BOARD)) {
       reads.check(upgraded, /* severalKeys= */ true);
       reads.check(earlier, /* severalKeys= */ false);
-      assertThatThrownBy(() -> earlier.query(Query.of("points").ranksOf("a", "b")))
-          .isInstanceOfSatisfying(
-              TallyringException.class,
-              old -> assertThat(old.reason()).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
+      assertNeedsUpgrade(earlier, Query.of("points").ranksOf("a", "b"));
+      assertNeedsUpgrade(earlier, Query.of("points").rankKeys().except("a"));
+      assertNeedsUpgrade(upgraded, Query.of("points").rankKeys().except("a").requireComplete());
     }
+  }
+
+  private static void assertNeedsUpgrade(TallyringClient client, Query query) {
+    assertThatThrownBy(() -> client.query(query))
+        .isInstanceOfSatisfying(
+            TallyringException.class,
+            old -> assertThat(old.reason()).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
   }
 
   private static TallyringClient client(ProcessCluster cluster, String server, String namespace) {

@@ -126,6 +126,9 @@ final class QueryRun {
   }
 
   private CompletableFuture<QueryResponse> tree(TimedScan time) {
+    if (plan.request().getTopOverall() && plan.scan().getRankKeys() && !plan.isOneRanking()) {
+      return new OverallTop(plan, scans).response(time);
+    }
     boolean ofRanks = RequestChecks.hasRanks(plan.request());
     TimedScan earlier = time.earlier();
     CompletableFuture<Page> present =

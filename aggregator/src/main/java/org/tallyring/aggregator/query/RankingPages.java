@@ -24,7 +24,10 @@ import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.PeriodResult;
 
-/** Reads the top keys of a query, or the page of them that its cursor or offset selects. */
+/**
+ * Reads the top keys or label values of a query, or the page of them that its cursor or offset
+ * selects.
+ */
 record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
 
   /** A period's result, and the cursor that continues it. */
@@ -36,6 +39,10 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
       return cursor.hasLast() || plan.request().getOffset() == 0
           ? page(time, cursor, plan.k())
           : pageAtOffset(time);
+    }
+    if (cursor.getPinId() != 0 && (!cursor.hasLast() || cursor.getPinnedGroups())) {
+      // Shards return all label values, of which the result then takes a page.
+      return page(time, cursor, 0);
     }
     if (time.scan().getRankKeys()) {
       // A long ranking contains every shorter one, so few sizes need to be cached.
@@ -60,7 +67,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
   }
 
   /**
-   * Later pages read the rankings that the first one pinned, so that no key is missed or returned
+   * Later pages read the rankings that the first one pinned, so that no row is missed or returned
    * twice.
    */
   private CompletableFuture<Page> page(TimedScan time, PageCursor after, int k) {
@@ -90,6 +97,8 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                           : scans.cache().rangeCount()),
                   after.toBuilder()
                       .setPinId(found.pinId())
+                      .setPinnedGroups(
+                          !plan.isOneRanking() && found.response().getScanVersion() > 0)
                       .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
                       .build());
             });

@@ -190,14 +190,14 @@ final class QueryResource {
     return keyed(context, QueryForm.RANK, namespace, metric);
   }
 
-  /** The rank of each key in the parameter {@code key}. */
+  /** The rank of each key in the parameter {@code key}, or of the label value in {@code value}. */
   @Get(KEYED + "/ranks$")
   @PermissionOf("TopKService/GetRank")
   public CompletableFuture<HttpResponse> rankOfParameter(
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       @Param("metric") String metric) {
-    return PathKey.isRepeated(context)
+    return PathKey.isRepeated(context) || !PathKey.isInQuery(context)
         ? run(context, QueryForm.RANK, namespace, metric, List.of("key"))
         : keyed(PathKey.fromQuery(context), QueryForm.RANK, namespace, metric);
   }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -135,6 +136,12 @@ public final class FakeShards {
 
   /** The rankings pinned by first pages, by shard and pin id. */
   private final Map<String, Map<RangeVersion, RankedView>> pinned = new HashMap<>();
+
+  /** The same for the merged groups of label values. */
+  private final Map<String, ScanResponse> pinnedGroups = new HashMap<>();
+
+  /** The shard that scans as 0.7.0 does: it states no version, and pins no groups. */
+  public volatile String oldShard = "";
 
   /** The shard that received each batch of a stream. */
   public final List<String> batchReceivers = new CopyOnWriteArrayList<>();
@@ -413,7 +420,9 @@ public final class FakeShards {
               ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
               "history file 7 is unreadable");
         }
-        call.onNext(scan(request));
+        ScanResponse response = scan(request);
+        call.onNext(
+            shardId.equals(oldShard) ? response.toBuilder().clearScanVersion().build() : response);
         call.onCompleted();
       } catch (StatusRuntimeException rejected) {
         call.onError(rejected);
@@ -432,6 +441,7 @@ public final class FakeShards {
             (range, part) ->
                 merge.add(part.toBuilder().addRanges(range).setAsOfMillis(asOf).build());
         if (request.getPinned()) {
+          Optional.ofNullable(pinnedGroups.get(shardId + request.getPinId())).ifPresent(merge::add);
           views.forEach(
               (range, view) -> add.accept(range, view.select(request.getRows(), key -> true)));
           return merge.result();
@@ -459,7 +469,7 @@ public final class FakeShards {
                 ScanResponse.newBuilder()
                     .addAllNotKept(range.keptFrom(scan.bounds().keySet(), needed))
                     .build());
-          } else if (request.getPinId() == 0) {
+          } else if (request.getPinId() == 0 || !scan.isOneRanking()) {
             add.accept(
                 range.version(),
                 evaluation.run(request.getRows(), key -> rangeOf(key.toStringUtf8()) == range.id));
@@ -468,6 +478,9 @@ public final class FakeShards {
             views.put(range.version(), view);
             add.accept(range.version(), view.select(request.getRows(), key -> true));
           }
+        }
+        if (request.getPinId() != 0 && !scan.isOneRanking() && !shardId.equals(oldShard)) {
+          pinnedGroups.put(shardId + request.getPinId(), merge.result());
         }
         return merge.result();
       }

@@ -90,6 +90,9 @@ final class EmptyAdvice {
         || !request.getSearch().isEmpty()) {
       return "no key that was counted in this time matches --prefix and --contains; both are case-sensitive";
     }
+    if (request.getExceptCount() > 0) {
+      return "no key other than those of --except was counted in this time";
+    }
     if (request.hasRatio()) {
       return "no key has a count of "
           + request.getRatio().getDenominator()

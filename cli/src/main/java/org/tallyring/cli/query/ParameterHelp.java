@@ -24,7 +24,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "start" ->
           new ParameterHelp(
               "TIME",
-              "The start of a date range, for example 2012-07-04 or 2012-07-04T07:15:00Z. Without an offset, in the namespace's time zone.");
+              "The start of a date range, for example 2012-07-04, 2012-07-04T07:15:00Z or epoch milliseconds. Without an offset, in the namespace's time zone.");
       case "end" -> new ParameterHelp("TIME", "The end of a date range, exclusive. Default: now.");
       case "where" ->
           new ParameterHelp(
@@ -45,6 +45,18 @@ record ParameterHelp(String valueLabel, String description) {
       case "prefix" -> new ParameterHelp("TEXT", "Read only keys that start with this string.");
       case "search" -> new ParameterHelp("TEXT", "Like --contains, but ignoring case.");
       case "contains" -> new ParameterHelp("TEXT", "Read only keys that contain this string.");
+      case "except" ->
+          new ParameterHelp(
+              "KEY",
+              "Exclude this key, such as a banned player; ranks close the gap. Repeatable, up to 10,000 times.");
+      case "value" ->
+          new ParameterHelp(
+              "VALUE",
+              "Instead of KEY: rank this value of the label in --by among its other values. Separate the values of several labels by commas.");
+      case "top" ->
+          new ParameterHelp(
+              "SCOPE",
+              "overall: with --by key and a step, show the top keys of the whole time in every step. Default: the top keys of each step.");
       case "filter_scope" ->
           new ParameterHelp(
               "SCOPE",
@@ -140,7 +152,7 @@ record ParameterHelp(String valueLabel, String description) {
 
   private static String at(QueryForm form) {
     String time =
-        "Or a time in the window, for example 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z; without an offset, in the namespace's time zone.";
+        "Or a time in the window, for example 2012-07-04, 2012-07-04T07, 2012-07-04T07:15:00Z or epoch milliseconds; without an offset, in the namespace's time zone.";
     return form == QueryForm.TRENDING
         ? "current: the open window (default). sealed: the latest final one. " + time
         : "current: the open window. sealed: the latest final one (default). "
@@ -154,7 +166,8 @@ record ParameterHelp(String valueLabel, String description) {
           "Rank the values of a label instead of keys: country. country,key ranks the keys within each value."
               + (form == QueryForm.TOP ? " Also hour_of_day or weekday." : "");
       case RANKING -> "Rank label values instead of keys: country, or country,device for pairs.";
-      case SERIES -> "Show one series per value of a label: country.";
+      case SERIES ->
+          "Show one series per value of a label: country. key shows the top keys of each step; see --top.";
       default ->
           "Group by labels, such as country or country,device, by hour_of_day or by weekday.";
     };
@@ -164,7 +177,7 @@ record ParameterHelp(String valueLabel, String description) {
     if (form == QueryForm.ANOMALIES) {
       return "The step: hour or day. Default: hour.";
     }
-    return "Group by time: bucket (the metric's base resolution), minute, hour, day, week, month, quarter or year."
+    return "Group by time: bucket (the metric's base resolution), minute, hour, day, week, month, quarter, year, or a length such as 5m or 6h."
         + switch (form) {
           case SERIES -> " Default: hour.";
           case COHORTS -> " Default: month.";
@@ -187,7 +200,8 @@ record ParameterHelp(String valueLabel, String description) {
               + ". Default: 10"
               + (form == QueryForm.TOP ? ", or all with --key." : ".");
       case ANOMALIES -> "List only the K most unusual steps, 1 to 1000. Default: 1000.";
-      default -> "The maximum number of label values with --by, 1 to " + Limits.RANKED_KEYS + ".";
+      default ->
+          "The maximum number of label values or keys with --by, 1 to " + Limits.RANKED_KEYS + ".";
     };
   }
 }

@@ -95,6 +95,11 @@ public abstract class QueryCommand implements Callable<Integer> {
     rejectIfIgnored("usual counts", RequestChecks.hasExpected(request) && !response.getExpected());
     rejectIfIgnored(
         "the ranks of several keys", request.getRanksOfCount() > 0 && !response.getRanksOf());
+    rejectIfIgnored("--except", request.getExceptCount() > 0 && !response.getExcept());
+    rejectIfIgnored("--value", !request.getRankOfValue().isEmpty() && !response.getRankOfValue());
+    rejectIfIgnored(
+        "a --step of this length", request.hasStepLength() && !response.getStepLength());
+    rejectIfIgnored("--top", request.getTopOverall() && !response.getTopOverall());
     rejectIfIgnored("--zeros", request.getZeros() && !response.getZeros());
     rejectIfIgnored("--order any", request.getAnyOrder() != response.getAnyOrder());
     rejectIfIgnored("--offset", request.getOffset() != response.getOffset());

@@ -105,9 +105,12 @@ final class QueryOptions {
     @Override
     public void consumeParameters(Stack<String> words, ArgSpec option, CommandSpec command) {
       String next = words.isEmpty() ? "" : words.peek();
-      // "previous" is the key unless the key comes before it or right after it.
+      // "previous" is the key unless the key comes before it or right after it, or --value replaces
+      // it.
       boolean hasOtherKey =
           !command.positionalParameters().get(0).stringValues().isEmpty()
+              || command.findOption("--value").getValue() != null
+              || words.stream().anyMatch(word -> word.matches("--value(=.*)?"))
               || (words.size() > 1 && !words.get(words.size() - 2).startsWith("-"));
       boolean named = EARLIER_TIMES.contains(next) || (next.equals(PREVIOUS) && hasOtherKey);
       option.setValue(named ? words.pop() : PREVIOUS);

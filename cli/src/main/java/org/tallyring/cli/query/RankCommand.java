@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "rank",
     description = {
-      "Shows the ranks of keys among all keys.",
+      "Shows the ranks of keys among all keys, or the rank of a label value.",
       "Not available for heavy_hitters metrics, which do not hold every key."
     },
     footer = {
@@ -26,13 +26,14 @@ import picocli.CommandLine.Parameters;
       "  tally rank sku-17 --neighbors 3 --output tsv",
       "  tally rank sku-17 --window day --at current --compare week",
       "  tally rank sku-17 --metric views --by country",
+      "  tally rank --metric views --by country --value DE",
       "  tally rank sku-17 --step day --last 7d"
     })
 public final class RankCommand extends QueryCommand {
 
   @Parameters(
       paramLabel = "KEY",
-      arity = "1..*",
+      arity = "0..*",
       description =
           "The keys, at most "
               + Limits.RANKED_KEYS

@@ -98,9 +98,9 @@ record Result(QueryRequest request, QueryResponse response) {
     return RequestChecks.isCompared(request);
   }
 
-  /** Whether it is one key and its neighbors in one ranking. */
+  /** Whether it is one key or label value and its neighbors in one ranking. */
   boolean isRank() {
-    return !request.getRankOf().isEmpty() && hasOnly(Dimension.Kind.KIND_KEY);
+    return RequestChecks.hasOneRank(request) && response.getDimensionsCount() == 1;
   }
 
   /** Whether it splits a total into label values and {@code others}. */
@@ -108,6 +108,7 @@ record Result(QueryRequest request, QueryResponse response) {
     return hasOnly(Dimension.Kind.KIND_LABEL)
         && !request.hasTrend()
         && !hasValues()
+        && !isRank()
         && !RequestChecks.isPaged(request);
   }
 

@@ -11,6 +11,7 @@ import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.query.plan.RequestChecks;
 
 /** Prints a human-readable result: a title, the numbers and the response metadata. */
 final class ResultReport {
@@ -108,7 +109,7 @@ final class ResultReport {
   private String rank() {
     QueryRow own =
         response.getTotal().getRowsList().stream()
-            .filter(row -> row.getKey().equals(request.getRankOf()))
+            .filter(row -> RequestChecks.isRequested(request, row))
             .findFirst()
             .orElseThrow();
     String rank =

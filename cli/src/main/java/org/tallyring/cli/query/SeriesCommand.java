@@ -33,6 +33,7 @@ import picocli.CommandLine.Parameters;
       "  tally series sku-17 --metric purchases --step day --start 2012-07-01 --end 2012-08-01",
       "  tally series sku-17 --step hour --last 48h --output tsv",
       "  tally series sku-17 --step day --last 7d --compare week",
+      "  tally series --step 6h --last 7d --by key -k 5 --top overall",
       "  tally series --step week --window year --at current --keys",
       "  tally series --metric views --step day --last 30d --by country --output csv"
     })

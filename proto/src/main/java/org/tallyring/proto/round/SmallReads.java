@@ -15,6 +15,7 @@ import org.tallyring.proto.v1.Window;
 public final class SmallReads {
   private static final int MAX_KEYS = 8;
   private static final int MAX_NEIGHBORS = 10;
+  private static final int MAX_EXCLUDED_KEYS = 32;
 
   private SmallReads() {}
 
@@ -32,11 +33,13 @@ public final class SmallReads {
           && query.getKeysCount() <= MAX_KEYS
           && query.getNeighbors() <= MAX_NEIGHBORS
           && query.getRanksOfCount() == 0
+          && query.getExceptCount() <= MAX_EXCLUDED_KEYS
           && (query.getKeysCount() > 0 || !query.getRankOf().isEmpty());
     }
     return request instanceof ScanRequest scan
         && scan.getPlan().getBy().isEmpty()
         && scan.getPlan().getSlicesCount() == 0
+        && scan.getPlan().getExceptCount() <= MAX_EXCLUDED_KEYS
         && scan.getPlan().getKeysCount() <= Rounds.MAX_CALLS
         && scan.getRows().getProbesCount() <= Rounds.MAX_CALLS
         && scan.getRows().getNeighbors() <= MAX_NEIGHBORS

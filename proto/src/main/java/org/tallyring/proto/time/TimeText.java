@@ -12,11 +12,12 @@ import java.time.temporal.ChronoField;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalQueries;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Parses times such as {@code 2012-07}, {@code 2012-07-04}, {@code 2012-07-04T07} and {@code
- * 2012-07-04T07:15:00.5Z}. A time without an offset is read as UTC.
+ * 2012-07-04T07:15:00.5Z}, and epoch milliseconds. A time without an offset is read as UTC.
  */
 public final class TimeText {
 
@@ -35,11 +36,15 @@ public final class TimeText {
           .toFormatter(Locale.ROOT)
           .withResolverStyle(ResolverStyle.STRICT);
 
+  /** A shorter number is more likely epoch seconds, or a date such as 20120704. */
+  private static final Pattern EPOCH_MILLIS = Pattern.compile("0|[1-9]\\d{11,14}");
+
   private TimeText() {}
 
-  /** Returns whether a well-formed time has an explicit UTC offset. */
+  /** Returns whether a well-formed time has an explicit UTC offset, or is epoch milliseconds. */
   public static boolean hasOffset(String text) {
-    return FORMAT.parse(text).query(TemporalQueries.zone()) != null;
+    return EPOCH_MILLIS.matcher(text).matches()
+        || FORMAT.parse(text).query(TemporalQueries.zone()) != null;
   }
 
   /**
@@ -48,13 +53,19 @@ public final class TimeText {
    * @throws DateTimeException if it is malformed or outside the years 1 to 9999
    */
   public static Instant parse(String text) {
-    TemporalAccessor parsed = FORMAT.parse(text);
-    ZoneId zone = parsed.query(TemporalQueries.zone());
     Instant time =
-        LocalDateTime.from(parsed).atZone(zone == null ? ZoneOffset.UTC : zone).toInstant();
+        EPOCH_MILLIS.matcher(text).matches()
+            ? Instant.ofEpochMilli(Long.parseLong(text))
+            : parseIso(text);
     if (!WindowLevel.isTime(time)) {
       throw new DateTimeException(text + " is outside the years 1 to 9999");
     }
     return time;
+  }
+
+  private static Instant parseIso(String text) {
+    TemporalAccessor parsed = FORMAT.parse(text);
+    ZoneId zone = parsed.query(TemporalQueries.zone());
+    return LocalDateTime.from(parsed).atZone(zone == null ? ZoneOffset.UTC : zone).toInstant();
   }
 }

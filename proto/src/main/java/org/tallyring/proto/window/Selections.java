@@ -11,6 +11,7 @@ import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSeriesRequest;
+import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
@@ -33,6 +34,15 @@ import org.tallyring.topology.window.WindowLevel;
  * them. Its exceptions become API errors.
  */
 public final class Selections {
+
+  private static final Map<Duration, Window> NAMED_STEPS =
+      Map.of(
+          Duration.ofMinutes(1),
+          Window.WINDOW_MINUTE,
+          Duration.ofHours(1),
+          Window.WINDOW_HOUR,
+          Duration.ofDays(1),
+          Window.WINDOW_DAY);
 
   private Selections() {}
 
@@ -256,6 +266,16 @@ public final class Selections {
     return step == Window.WINDOW_BUCKET
         ? WindowLevel.MINUTE
         : level("step", step, "bucket, minute, hour, day or month");
+  }
+
+  /**
+   * Sets the step of a query to a length. A minute, an hour and a day are the steps of those names.
+   */
+  public static QueryRequest.Builder withStep(QueryRequest.Builder request, Duration length) {
+    Window named = NAMED_STEPS.get(length);
+    return named == null
+        ? request.setStep(Window.WINDOW_BUCKET).setStepLength(ProtoTimes.duration(length))
+        : request.setStep(named).clearStepLength();
   }
 
   /** Converts a timestamp to epoch milliseconds; a local one is read in the calendar's zone. */

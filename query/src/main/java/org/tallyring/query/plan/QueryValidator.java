@@ -1,5 +1,7 @@
 package org.tallyring.query.plan;
 
+import com.google.common.collect.ImmutableSortedSet;
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -83,6 +85,7 @@ public final class QueryValidator {
   private QueryPlan plan() {
     request.getWhereList().forEach(this::classify);
     group();
+    checkRankOfValue();
     scan.addColumns(column(metric, true));
     request.getFunnelList().stream()
         .skip(1)
@@ -100,6 +103,9 @@ public final class QueryValidator {
     scan.addAllKeys(new LinkedHashSet<>(request.getKeysList()))
         .setPrefix(request.getPrefix())
         .setContains(request.getContains())
+        .addAllExcept(
+            ImmutableSortedSet.copyOf(
+                ByteString.unsignedLexicographicalComparator(), request.getExceptList()))
         .setAscending(
             request.getAscending()
                 || (metric.hasMin() && !scan.hasScoring() && !request.getDescending()))
@@ -204,6 +210,9 @@ public final class QueryValidator {
       throw QueryErrors.conflict(
           "page_size", "keys within label values; filter by one value instead");
     }
+    if (request.getTopOverall() && scan.getRankKeys() && !scan.getBy().isEmpty()) {
+      throw QueryErrors.conflict("top", "keys within label values; filter by one value instead");
+    }
     addDimension(!scan.getBy().isEmpty(), Dimension.Kind.KIND_LABEL, scan.getBy());
     addDimension(request.getCohorts(), Dimension.Kind.KIND_COHORT, "");
     addDimension(request.getStep() != Window.WINDOW_UNSPECIFIED, Dimension.Kind.KIND_TIME, "");
@@ -214,6 +223,21 @@ public final class QueryValidator {
         request.getCohorts()
             ? ScanPlan.Kind.KIND_COHORTS
             : request.getFunnelCount() > 0 ? ScanPlan.Kind.KIND_FUNNEL : ScanPlan.Kind.KIND_GROUPS);
+  }
+
+  private void checkRankOfValue() {
+    if (!RequestChecks.hasRankOfValue(request)) {
+      return;
+    }
+    if (scan.getRankKeys() || cycle != null) {
+      throw QueryErrors.conflict("value", "a grouping by key or time");
+    }
+    String value = request.getRankOfValue();
+    if (LabelGroups.values(LabelGroups.parse(value, scan.getBy())).size()
+        != LabelGroups.names(scan.getBy()).size()) {
+      throw QueryErrors.invalid(
+          "value", value, "one value for each of " + scan.getBy() + ", separated by commas");
+    }
   }
 
   private void addDimension(boolean present, Dimension.Kind kind, String name) {
@@ -403,7 +427,8 @@ public final class QueryValidator {
         name,
         "a label of "
             + metric.getName()
-            + (labels.isEmpty() ? ", which has none" : ": " + String.join(", ", labels)));
+            + (labels.isEmpty() ? ", which has none" : ": " + String.join(", ", labels))
+            + (name.equals(KEY) ? "; to filter keys, use key, except, prefix or contains" : ""));
   }
 
   private void noteIgnoredOptions() {
@@ -412,15 +437,22 @@ public final class QueryValidator {
     }
     boolean ranks = scan.getRankKeys() || !scan.getBy().isEmpty();
     noteIgnored(
-        request.hasK() && !request.hasAnomalies() && (!ranks || RequestChecks.hasRanks(request)),
+        request.hasK()
+            && !request.hasAnomalies()
+            && (!ranks || RequestChecks.hasRanks(request) || RequestChecks.hasRankOfValue(request)),
         "k",
         "a list of top keys or label values");
     noteIgnored(request.getAscending() && !ranks, "order", "a ranking");
     noteIgnored(request.getTies() == Ties.TIES_EQUAL && !ranks, "ties", "a ranking");
     noteIgnored(
-        request.getNeighbors() > 0 && request.getRankOf().isEmpty(),
+        request.getNeighbors() > 0 && !RequestChecks.hasOneRank(request),
         "neighbors",
         "the rank of a key");
+    // The top label values are always those of the whole time.
+    noteIgnored(
+        request.getTopOverall() && scan.getBy().isEmpty() && dimensions.size() < 2,
+        "top",
+        "by=key and a step");
   }
 
   private void noteIgnored(boolean ignored, String option, String needed) {

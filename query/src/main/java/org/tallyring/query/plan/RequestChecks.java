@@ -17,6 +17,7 @@ import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.FilterScope;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryRequestOrBuilder;
+import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.proto.v1.ScoreTerm;
 import org.tallyring.proto.v1.Ties;
 import org.tallyring.proto.v1.Trend;
@@ -114,6 +115,8 @@ public final class RequestChecks {
   private static void checkKeys(QueryRequest request) {
     checkSize("key", request.getKeysCount(), MAX_KEYS);
     request.getKeysList().forEach(key -> checkKey("key", key));
+    checkSize("except", request.getExceptCount(), MAX_KEYS);
+    request.getExceptList().forEach(key -> checkKey("except", key));
     checkSize("key", request.getRanksOfCount(), Limits.RANKED_KEYS);
     request.getRanksOfList().forEach(key -> checkKey("key", key));
     Map.of(
@@ -124,7 +127,9 @@ public final class RequestChecks {
             "contains",
             request.getContains(),
             "search",
-            request.getSearchBytes())
+            request.getSearchBytes(),
+            "value",
+            request.getRankOfValueBytes())
         .forEach(
             (name, bytes) -> {
               if (!bytes.isEmpty()) {
@@ -184,6 +189,18 @@ public final class RequestChecks {
     given.put("cohorts", request.getCohorts());
     given.put("funnel", request.getFunnelCount() > 0);
     exclude(given, "page_size", isPaged(request), "k", "step", "rank_of");
+    if (hasRankOfValue(request) && hasRanks(request)) {
+      throw QueryErrors.conflict("value", "the rank of a key; name either a key or a label value");
+    }
+    exclude(given, "value", hasRankOfValue(request), "step", "keys", "page_size", "trending");
+    if (hasRankOfValue(request) && request.getByCount() == 0) {
+      throw QueryErrors.invalid(
+          "value", request.getRankOfValue(), "only together with by, which names its label");
+    }
+    exclude(given, "top", request.getTopOverall(), "rank_of");
+    if (request.hasStepLength() && request.getStep() != Window.WINDOW_BUCKET) {
+      throw QueryErrors.conflict("step_length", "a step other than WINDOW_BUCKET");
+    }
     exclude(given, "zeros", request.getZeros(), "trending", "cohorts", "funnel");
     exclude(given, "trending", request.hasTrend(), "step", "score", "compare");
     exclude(given, "expected", request.getExpected(), "by", "score", "rank_of", "cohorts");
@@ -259,6 +276,23 @@ public final class RequestChecks {
   /** Whether a query returns the ranks of named keys. */
   public static boolean hasRanks(QueryRequestOrBuilder request) {
     return !request.getRankOf().isEmpty() || request.getRanksOfCount() > 0;
+  }
+
+  /** Whether a query returns the rank of a label value. */
+  public static boolean hasRankOfValue(QueryRequestOrBuilder request) {
+    return !request.getRankOfValue().isEmpty();
+  }
+
+  /** Whether a query returns the rank of one key or label value, with its neighbors. */
+  public static boolean hasOneRank(QueryRequestOrBuilder request) {
+    return !request.getRankOf().isEmpty() || hasRankOfValue(request);
+  }
+
+  /** Whether a row is the one whose rank a query returns, and not a neighbor. */
+  public static boolean isRequested(QueryRequestOrBuilder request, QueryRow row) {
+    return hasRankOfValue(request)
+        ? row.getValue().equals(request.getRankOfValue())
+        : row.getKey().equals(request.getRankOf());
   }
 
   /** The keys whose ranks a query returns, in its order. */

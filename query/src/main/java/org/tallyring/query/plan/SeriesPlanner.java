@@ -7,6 +7,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.QueryRequest;
@@ -35,6 +36,7 @@ final class SeriesPlanner {
   private final QueryRequest request;
   private final Timeline time;
   private final @Nullable CalendarPeriod period;
+  private final @Nullable StepLength length;
   private final WindowLevel level;
   private final BucketWidth width;
 
@@ -44,15 +46,26 @@ final class SeriesPlanner {
     this.time = time;
     Window step = request.getStep();
     period = Windows.period(step).orElse(null);
-    level = period != null ? period.level() : Selections.step(step, time.width());
-    width = step == Window.WINDOW_BUCKET ? time.width() : BucketWidth.MINUTE.in(time.calendar());
+    length =
+        request.hasStepLength()
+            ? StepLength.of(ProtoTimes.duration(request.getStepLength()), time.width())
+            : null;
+    if (length != null) {
+      level = length.level();
+      width = length.width();
+    } else {
+      level = period != null ? period.level() : Selections.step(step, time.width());
+      width = step == Window.WINDOW_BUCKET ? time.width() : BucketWidth.MINUTE.in(time.calendar());
+    }
   }
 
   TimedScan plan() {
     Interval whole = whole();
     Interval retained = retained(whole);
     if (retained == null) {
-      throw QueryErrors.expired("step: " + Windows.name(request.getStep()), level, time);
+      String name =
+          length == null ? Windows.name(request.getStep()) : DurationText.format(length.millis());
+      throw QueryErrors.expired("step: " + name, level, time);
     }
     List<Interval> steps = new ArrayList<>();
     for (long start = retained.startMillis();
@@ -69,7 +82,7 @@ final class SeriesPlanner {
     }
     steps.forEach(step -> scan.addSlices(time.period(step)));
     return TimedScan.of(scan, time.span(retained))
-        .withSteps(request.getStep(), steps.stream().map(Interval::startMillis).toList())
+        .withSteps(request, steps.stream().map(Interval::startMillis).toList())
         .comparedWith(
             request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED
                 ? null
@@ -78,6 +91,9 @@ final class SeriesPlanner {
   }
 
   private Interval step(long timeMillis) {
+    if (length != null) {
+      return length.containing(timeMillis);
+    }
     return period == null
         ? width.window(level, width.start(level, timeMillis))
         : period.containing(timeMillis, time.calendar());
@@ -99,7 +115,7 @@ final class SeriesPlanner {
                   ? step(time.nowMillis() - time.latenessMillis()).startMillis()
                   : time.nowMillis();
       // The length is measured back from the end of the last step, which may be far after the end.
-      end = period == null ? end : step(end - 1).endMillis();
+      end = period == null && length == null ? end : step(end - 1).endMillis();
       start = SeriesPeriod.start(level, width, ProtoTimes.duration(window.getLast()), end);
     } else if (Selections.isDateRange(window)) {
       end =
@@ -152,15 +168,28 @@ final class SeriesPlanner {
     long[] earlierStarts = starts(before);
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
     for (Interval step : steps) {
-      int index = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
-      boolean exists =
-          index >= 0
-              && index < earlierStarts.length
-              && earlierStarts[index] >= retained.startMillis();
-      scan.addSlices(
-          exists ? time.period(step(earlierStarts[index])) : Period.getDefaultInstance());
+      int first = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
+      // The shifted buckets of a length need not be one of its steps, as with 2d and a week.
+      int last =
+          length == null
+              ? first
+              : indexes[
+                  Arrays.binarySearch(presentStarts, width.previous(level, step.endMillis()))];
+      if (first < 0
+          || last < first
+          || last >= earlierStarts.length
+          || earlierStarts[first] < retained.startMillis()) {
+        scan.addSlices(Period.getDefaultInstance());
+      } else {
+        scan.addSlices(
+            time.period(
+                length == null
+                    ? step(earlierStarts[first])
+                    : new Interval(
+                        level, width, earlierStarts[first], before.end(earlierStarts[last]))));
+      }
     }
-    return TimedScan.of(scan, time.span(retained)).withSteps(request.getStep(), List.of());
+    return TimedScan.of(scan, time.span(retained)).withSteps(request, List.of());
   }
 
   private static long[] starts(Interval interval) {

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.Baseline;
+import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.topology.window.Resolved;
@@ -41,11 +42,15 @@ public record TimedScan(
   }
 
   /** The same as a series. */
-  TimedScan withSteps(Window step, List<Long> stepStarts) {
+  TimedScan withSteps(QueryRequest request, List<Long> stepStarts) {
+    Window step = request.getStep();
     AnswerLabel.Builder series =
         label.toBuilder()
             .clearBucket()
             .setWindow(step == Window.WINDOW_BUCKET ? label.getBucket() : step);
+    if (request.hasStepLength()) {
+      series.setWindow(Window.WINDOW_BUCKET).setBucketLength(request.getStepLength());
+    }
     return new TimedScan(
         scan, series.build(), state, endMillis, List.copyOf(stepStarts), earlier, baseline, notes);
   }

@@ -1,5 +1,6 @@
 package org.tallyring.query.result;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
@@ -103,6 +104,17 @@ public final class ResultTree {
     }
     if (RequestChecks.isPaged(plan.request())) {
       response.setNextPageToken(tree.nextPageToken(root));
+      if (!plan.isOneRanking()
+          && !cursor.getPinnedGroups()
+          && !response.getNextPageToken().isEmpty()) {
+        response.addNotes(
+            "until all servers run 0.8.0, later pages can skip or repeat a label value whose count changes");
+      }
+    }
+    if (tree.mistakesValueForKey(root)) {
+      response.addNotes(
+          "no key %1$s is ranked; for the rank of that label value, use value=%1$s (--value %1$s) instead of a key"
+              .formatted(plan.request().getRankOf().toStringUtf8()));
     }
     return response.setTotal(root).build();
   }
@@ -140,9 +152,23 @@ public final class ResultTree {
         .setZeros(plan.request().getZeros())
         .setAnyOrder(plan.request().getAnyOrder())
         .setRanksOf(plan.request().getRanksOfCount() > 0)
+        .setExcept(plan.request().getExceptCount() > 0)
+        .setRankOfValue(RequestChecks.hasRankOfValue(plan.request()))
+        .setStepLength(plan.request().hasStepLength())
+        .setTopOverall(plan.request().getTopOverall())
         .setOffset(plan.request().getOffset())
         .addAllNotes(plan.notes())
         .addAllUnfilteredMetrics(plan.unfiltered());
+  }
+
+  private boolean mistakesValueForKey(QueryRow root) {
+    ByteString key = plan.request().getRankOf();
+    return !key.isEmpty()
+        && !plan.scan().getBy().isEmpty()
+        && root.getRowsList().stream().anyMatch(row -> row.getValueBytes().equals(key))
+        && period.keyRows().values().stream()
+            .flatMap(List::stream)
+            .allMatch(row -> row.getRank() == 0);
   }
 
   private QueryRow root() {
@@ -150,7 +176,9 @@ public final class ResultTree {
     if (earlier != null) {
       root.setCompared(earlier.root());
     }
-    return withRows(root, GroupId.getDefaultInstance(), 0);
+    return RequestChecks.hasRankOfValue(plan.request())
+        ? withRankOfValue(root)
+        : withRows(root, GroupId.getDefaultInstance(), 0);
   }
 
   private QueryRow withRows(QueryRow.Builder parent, GroupId id, int depth) {
@@ -191,17 +219,47 @@ public final class ResultTree {
     long[] ranks = KeyRows.ranks(plan, ranked, cursor);
     Map<ByteString, Long> earlierRanks = earlierLabelRanks();
     for (int i = 0; i < ranks.length; i++) {
-      GroupId id = GroupId.newBuilder().setValueBytes(ranked.get(i).getKey()).build();
-      List<String> values = LabelGroups.values(id.getValue());
-      QueryRow.Builder row = row(id).setValue(String.join(",", values)).setRank(ranks[i]);
-      if (values.size() > 1) {
-        row.addAllValues(values);
-      }
-      if (row.hasCompared()) {
-        row.getComparedBuilder().setRank(earlierRanks.getOrDefault(id.getValueBytes(), 0L));
-      }
-      parent.addRows(withRows(row, id, depth + 1));
+      GroupId id = idOf(ranked.get(i));
+      parent.addRows(withRows(labelRow(id, ranks[i], earlierRanks), id, depth + 1));
     }
+  }
+
+  /** Adds one label value and its neighbors. As for a key, only the value itself is compared. */
+  private QueryRow withRankOfValue(QueryRow.Builder root) {
+    String value = plan.request().getRankOfValue();
+    List<KeyRow> all = present.labelValues();
+    root.setKeys(all.size());
+    Map<ByteString, Long> earlierRanks = earlierLabelRanks();
+    int own =
+        Iterables.indexOf(all, row -> LabelGroups.text(row.getKey().toStringUtf8()).equals(value));
+    if (own < 0) {
+      GroupId id =
+          GroupId.newBuilder().setValue(LabelGroups.parse(value, plan.scan().getBy())).build();
+      return root.addRows(labelRow(id, 0, earlierRanks)).build();
+    }
+    long[] ranks = KeyRows.ranks(plan, all, cursor);
+    int neighbors = plan.request().getNeighbors();
+    for (int i = Math.max(0, own - neighbors); i <= own + neighbors && i < ranks.length; i++) {
+      QueryRow.Builder row = labelRow(idOf(all.get(i)), ranks[i], earlierRanks);
+      root.addRows(i == own ? row : row.clearCompared());
+    }
+    return root.build();
+  }
+
+  private static GroupId idOf(KeyRow labelValue) {
+    return GroupId.newBuilder().setValueBytes(labelValue.getKey()).build();
+  }
+
+  private QueryRow.Builder labelRow(GroupId id, long rank, Map<ByteString, Long> earlierRanks) {
+    List<String> values = LabelGroups.values(id.getValue());
+    QueryRow.Builder row = row(id).setValue(LabelGroups.text(id.getValue())).setRank(rank);
+    if (values.size() > 1) {
+      row.addAllValues(values);
+    }
+    if (row.hasCompared()) {
+      row.getComparedBuilder().setRank(earlierRanks.getOrDefault(id.getValueBytes(), 0L));
+    }
+    return row;
   }
 
   private Map<ByteString, Long> earlierLabelRanks() {

@@ -22,6 +22,18 @@ public final class LabelGroups {
     return Splitter.on(SEPARATOR).splitToList(group);
   }
 
+  /** The {@code QueryRow.value} of a group. */
+  public static String text(String group) {
+    return group.replace(SEPARATOR, ",");
+  }
+
+  /**
+   * The group of a {@link #text}. Commas beyond those between the labels belong to the last value.
+   */
+  public static String parse(String text, String by) {
+    return group(Splitter.on(',').limit(names(by).size()).splitToStream(text));
+  }
+
   static String group(Stream<String> values) {
     return values.collect(Collectors.joining(SEPARATOR));
   }

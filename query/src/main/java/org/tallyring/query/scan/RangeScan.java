@@ -39,6 +39,9 @@ import org.tallyring.proto.window.Intervals;
  */
 public final class RangeScan {
 
+  /** See {@code ScanResponse.scan_version}. */
+  public static final int VERSION = 1;
+
   private final Scan scan;
   private final ScanPlan plan;
   private final RangeCounts counts;
@@ -47,7 +50,7 @@ public final class RangeScan {
   private final boolean @Nullable [] matching;
   private final List<ColumnReader> readers;
   private final ScanLimits limits = new ScanLimits();
-  private final ScanResponse.Builder response = ScanResponse.newBuilder();
+  private final ScanResponse.Builder response = ScanResponse.newBuilder().setScanVersion(VERSION);
 
   /**
    * Prepares a scan.
@@ -60,18 +63,19 @@ public final class RangeScan {
     this.counts = counts;
     this.checkpoint = checkpoint;
     scorer = new Scorer(plan);
-    matching = matching(counts.keys(), plan);
+    matching = matching(counts.keys(), scan);
     readers =
         IntStream.range(0, plan.getColumnsCount())
             .mapToObj(column -> new ColumnReader(scan, column, counts, matching, checkpoint))
             .toList();
   }
 
-  private static boolean @Nullable [] matching(RangeKeys keys, ScanPlan plan) {
+  private static boolean @Nullable [] matching(RangeKeys keys, Scan scan) {
+    ScanPlan plan = scan.plan();
     byte[] prefix = plan.getPrefix().toByteArray();
     byte[] part = plan.getContains().toByteArray();
     String search = plan.getSearch().toLowerCase(Locale.ROOT);
-    if (prefix.length + part.length + search.length() == 0) {
+    if (prefix.length + part.length + search.length() + plan.getExceptCount() == 0) {
       return null;
     }
     boolean[] matching = new boolean[keys.size()];
@@ -81,6 +85,7 @@ public final class RangeScan {
           key.length >= prefix.length
               && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length)
               && Bytes.indexOf(key, part) >= 0
+              && !scan.excludes(keys, slot)
               && (search.isEmpty()
                   || new String(key, StandardCharsets.UTF_8)
                       .toLowerCase(Locale.ROOT)

@@ -1,13 +1,19 @@
 package org.tallyring.query.scan;
 
+import com.google.common.base.Suppliers;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.Condition;
@@ -27,9 +33,13 @@ public final class Scan {
   private final List<Optional<BucketSet>> baselines;
   private final Map<String, List<Interval>> bounds = new LinkedHashMap<>();
 
+  /** Lazy, because a read of a fresh view does not need it. */
+  private final Supplier<Set<ByteString>> excluded;
+
   /** Decodes a plan in the calendar of its namespace. */
   public Scan(ScanPlan plan, Calendar calendar) {
     this.plan = plan;
+    excluded = Suppliers.memoize(() -> new HashSet<>(plan.getExceptList()));
     period = BucketSet.of(plan.getPeriod(), calendar);
     slices = plan.getSlicesList().stream().map(slice -> BucketSet.of(slice, calendar)).toList();
     baselines =
@@ -81,6 +91,12 @@ public final class Scan {
     return period.added();
   }
 
+  /** Whether the key in a slot is among the plan's excluded keys. */
+  public boolean excludes(RangeKeys keys, int slot) {
+    return plan.getExceptCount() > 0
+        && excluded.get().contains(UnsafeByteOperations.unsafeWrap(keys.get(slot)));
+  }
+
   /** Whether the labelled counts of a metric are read. */
   public boolean readsLabels(String metric) {
     return !plan.getBy().isEmpty()
@@ -107,7 +123,10 @@ public final class Scan {
     return plan.getRankKeys() && plan.getBy().isEmpty() && slices.isEmpty();
   }
 
-  /** Whether the result ranks all keys by one count, so that a {@link ViewUpdate} can follow it. */
+  /**
+   * Whether the result ranks all keys, or all but some named ones, by one count, so that a {@link
+   * ViewUpdate} can follow it.
+   */
   public boolean isMaintainable() {
     return isOneRanking()
         && plan.getColumnsCount() == 1

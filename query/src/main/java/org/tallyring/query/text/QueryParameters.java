@@ -1,5 +1,6 @@
 package org.tallyring.query.text;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import java.time.DateTimeException;
@@ -29,6 +30,7 @@ import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.Cycle;
 import org.tallyring.query.plan.QueryErrors;
 import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.topology.window.TimeSelection;
 
 /** Parses the parameters of a query. REST and the CLI spell them the same way. */
 final class QueryParameters {
@@ -37,8 +39,10 @@ final class QueryParameters {
       List.of("hour", "day", "week", "month", "quarter", "year", "all");
   private static final List<String> STEPS =
       List.of("bucket", "minute", "hour", "day", "week", "month", "quarter", "year");
+  private static final ImmutableMap<String, String> STEP_ALIASES =
+      ImmutableMap.of("1w", "week", "1y", "year");
   private static final String TIME_RULE =
-      "a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z";
+      "a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07, 2012-07-04T07:15:00Z or the epoch milliseconds 1341386100000";
 
   private final Map<String, List<String>> values;
   private final QueryRequest.Builder request = QueryRequest.newBuilder();
@@ -56,11 +60,13 @@ final class QueryParameters {
     bytes("prefix").ifPresent(request::setPrefix);
     bytes("contains").ifPresent(request::setContains);
     bytes("search").ifPresent(request::setSearchBytes);
+    all("except").forEach(key -> request.addExcept(ByteString.copyFromUtf8(key)));
     choice("filter_scope", "all", "metric")
         .ifPresent(
             scope -> request.setFilterScope(FilterScope.valueOf(constant("FILTER_SCOPE_", scope))));
     request.addAllBy(names("by")).addAllInclude(names("include")).addAllFunnel(names("steps"));
-    kind("step", STEPS).ifPresent(request::setStep);
+    text("step").ifPresent(this::step);
+    request.setTopOverall(choice("top", "overall").isPresent());
     text("score").ifPresent(score -> parsed("score", () -> CriterionText.rankBy(score, request)));
     if (text("compare").equals(Optional.of("previous"))) {
       request.setComparePrevious(true);
@@ -85,6 +91,7 @@ final class QueryParameters {
     number("offset", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + Integer.MAX_VALUE)
         .ifPresent(request::setOffset);
     bytes("rank_of").ifPresent(request::setRankOf);
+    bytes("value").ifPresent(request::setRankOfValueBytes);
     all("ranks_of").forEach(key -> request.addRanksOf(ByteString.copyFromUtf8(key)));
     number("neighbors", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + RequestChecks.MAX_NEIGHBORS)
         .ifPresent(request::setNeighbors);
@@ -130,6 +137,23 @@ final class QueryParameters {
         .setRequireComplete(flag("require_complete"));
   }
 
+  private void step(String text) {
+    String name = STEP_ALIASES.getOrDefault(text, text);
+    if (STEPS.contains(name)) {
+      request.setStep(Window.valueOf(constant("WINDOW_", name)));
+    } else if (TimeSelection.isSpan(SpanText.length(text))) {
+      Selections.withStep(request, SpanText.length(text));
+    } else {
+      throw badWindow(
+          "step",
+          text,
+          String.join(", ", STEPS)
+              + ", or a length of "
+              + TimeSelection.SPAN_RULE
+              + " such as 5m, 6h or 2d");
+    }
+  }
+
   static boolean groupsOnlyByTime(QueryRequest.Builder request) {
     return request.getByList().stream()
         .allMatch(by -> Arrays.stream(Cycle.values()).anyMatch(cycle -> cycle.text().equals(by)));
@@ -139,7 +163,8 @@ final class QueryParameters {
     exclude("last", "window");
     exclude("start", "window", "last", "at");
     exclude("end", "window", "at");
-    kind("window", WINDOWS).ifPresent(window::setWindow);
+    choice(ErrorReason.ERROR_REASON_BAD_WINDOW, "window", WINDOWS)
+        .ifPresent(kind -> window.setWindow(Window.valueOf(constant("WINDOW_", kind))));
     text("start")
         .ifPresent(
             start ->
@@ -200,11 +225,6 @@ final class QueryParameters {
     } catch (DateTimeException malformed) {
       throw badWindow(name, text, rule);
     }
-  }
-
-  private Optional<Window> kind(String name, List<String> kinds) {
-    return choice(ErrorReason.ERROR_REASON_BAD_WINDOW, name, kinds)
-        .map(kind -> Window.valueOf(constant("WINDOW_", kind)));
   }
 
   private static String constant(String prefix, String name) {

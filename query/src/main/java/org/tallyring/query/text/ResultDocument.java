@@ -63,6 +63,15 @@ public final class ResultDocument {
         ? Dimension.Kind.KIND_UNSPECIFIED
         : response.getDimensions(0).getKind()) {
       case KIND_KEY -> ranking(document, compared);
+      case KIND_LABEL -> {
+        if (RequestChecks.hasRankOfValue(request)) {
+          document.put("by", response.getDimensions(0).getName());
+          document.put("value", request.getRankOfValue());
+          rank(document, response.getTotal(), compared);
+        } else {
+          total(document, compared);
+        }
+      }
       case KIND_TIME -> nested(document, response.getTotal(), 0);
       case KIND_COHORT -> document.put("cohorts", list(response.getTotal(), this::cohort));
       case KIND_FUNNEL_STEP -> {
@@ -162,13 +171,13 @@ public final class ResultDocument {
     document.put("items", list(root, this::item));
   }
 
-  /** The fields of one key's rank in a group. */
+  /** The fields of the rank of one key or label value in a group. */
   private void rank(
       Map<String, @Nullable Object> fields,
       QueryRow group,
       @Nullable Map<String, @Nullable Object> compared) {
     List<QueryRow> rows = group.getRowsList();
-    int own = Iterables.indexOf(rows, row -> row.getKey().equals(request.getRankOf()));
+    int own = Iterables.indexOf(rows, row -> RequestChecks.isRequested(request, row));
     QueryRow row = rows.get(own);
     fields.put("rank", narrowToInt(row.getRank()));
     fields.put("total", narrowToInt(group.getKeys()));
@@ -180,8 +189,10 @@ public final class ResultDocument {
       compared.put("rank", narrowToInt(row.getCompared().getRank()));
       fields.put("compared", counts(compared, row.getCompared()));
     }
-    fields.put("above", rows.subList(0, own).stream().map(this::item).toList());
-    fields.put("below", rows.subList(own + 1, rows.size()).stream().map(this::item).toList());
+    Function<QueryRow, Map<String, @Nullable Object>> neighbor =
+        isRank() ? this::item : each -> group("value", each.getValue(), each, 0);
+    fields.put("above", rows.subList(0, own).stream().map(neighbor).toList());
+    fields.put("below", rows.subList(own + 1, rows.size()).stream().map(neighbor).toList());
   }
 
   /** Adds the rows of a dimension to the fields of their parent. */

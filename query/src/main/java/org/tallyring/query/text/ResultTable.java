@@ -34,6 +34,9 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
 
   public static ResultTable of(QueryRequest request, QueryResponse response) {
     List<Column> columns = dimensions(response);
+    if (RequestChecks.hasRankOfValue(request)) {
+      columns.add(0, ofRow("rank", QueryRow::getRank));
+    }
     Dimension.Kind innermost =
         response.getDimensionsCount() == 0
             ? Dimension.Kind.KIND_UNSPECIFIED

@@ -39,7 +39,7 @@ public final class SpanText {
   }
 
   /** Returns zero, which is not a valid span length, for malformed text. */
-  private static Duration length(String text) {
+  static Duration length(String text) {
     if (NUMBER_AND_UNIT.matcher(text).matches()) {
       return DurationText.parse(text);
     }

@@ -126,6 +126,12 @@ final class ScanRun {
       shard.views.pinned(uid, request.getPinId(), now).stream()
           .filter(moment -> isWanted.test(moment.range().getRangeId()))
           .forEach(this::plan);
+      for (ScanResponse groups : shard.views.pinnedGroups(uid, request.getPinId(), now)) {
+        if (groups.getRangesList().stream().allMatch(range -> isWanted.test(range.getRangeId()))) {
+          pending.add(
+              () -> CompletableFuture.runAsync(() -> timed(() -> deliver(groups)), this::onPool));
+        }
+      }
     } else if (request.getRowOnly()) {
       planLookups(isWanted);
     } else {
@@ -145,7 +151,19 @@ final class ScanRun {
     Arrays.setAll(lanes, lane -> next());
     return CompletableFuture.allOf(lanes)
         .whenComplete((done, failure) -> account())
-        .thenApply(done -> merge.result());
+        .thenApply(done -> finish());
+  }
+
+  /** Every range can have every label value, so their groups are pinned after the merge. */
+  private ScanResponse finish() {
+    ScanResponse result = merge.result();
+    if (request.getPinId() != 0
+        && !request.getPinned()
+        && !scan.isOneRanking()
+        && result.getRangesCount() > 0) {
+      shard.views.pinGroups(uid, request.getPinId(), result, shard.clock.millis());
+    }
+    return result;
   }
 
   /** Pages that have begun continue, and so do the checks of rules, which alone name no epochs. */
@@ -283,6 +301,7 @@ final class ScanRun {
               .map(
                   found ->
                       ScanResponse.newBuilder()
+                          .setScanVersion(RangeScan.VERSION)
                           .addRanges(version(range))
                           .setAsOfMillis(shard.clock.millis())
                           .addGroups(ScanGroup.newBuilder().addAllRows(found))

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.query.scan.RankedView;
 import org.tallyring.query.scan.Scan;
@@ -47,6 +48,8 @@ final class Views {
 
   private static final int HOLDER_BYTES = 1_024;
   private static final int PIN_BYTES = 160;
+  private static final int GROUP_BYTES = 256;
+  private static final int SUM_BYTES = 96;
 
   /** A ranking that has every write that its range acknowledged before a time. */
   record Moment(RangeVersion range, RankedView ranking, long asOfMillis) {}
@@ -126,9 +129,21 @@ final class Views {
   private static final class Pins extends Holder {
     final List<Moment> moments = new ArrayList<>();
 
+    /** The groups of a ranking of label values, merged over the ranges of one request. */
+    final List<ScanResponse> groups = new ArrayList<>();
+
     @Override
     void forEachPart(ObjLongConsumer<Object> visitor) {
       moments.forEach(moment -> forEachPart(moment, visitor));
+      groups.forEach(result -> visitor.accept(result, bytesOf(result)));
+    }
+
+    static long bytesOf(ScanResponse result) {
+      return HOLDER_BYTES
+          + result.getSerializedSize()
+          + result.getGroupsList().stream()
+              .mapToLong(group -> GROUP_BYTES + (long) SUM_BYTES * group.getSumsCount())
+              .sum();
     }
 
     static void forEachPart(Moment moment, ObjLongConsumer<Object> visitor) {
@@ -220,24 +235,44 @@ final class Views {
   }
 
   synchronized void pin(long namespaceUid, long pinId, Moment moment, long nowMillis) {
-    PinKey key = new PinKey(namespaceUid, pinId);
-    latestPins = key;
     Moment own = new Moment(moment.range, moment.ranking, moment.asOfMillis);
-    ((Pins) holders.computeIfAbsent(key, absent -> new Pins())).moments.add(own);
-    use(key, nowMillis);
+    addedPins(namespaceUid, pinId, nowMillis).moments.add(own);
     Pins.forEachPart(own, this::retain);
     trim();
   }
 
+  synchronized void pinGroups(long namespaceUid, long pinId, ScanResponse result, long nowMillis) {
+    addedPins(namespaceUid, pinId, nowMillis).groups.add(result);
+    retain(result, Pins.bytesOf(result));
+    trim();
+  }
+
+  private Pins addedPins(long namespaceUid, long pinId, long nowMillis) {
+    PinKey key = new PinKey(namespaceUid, pinId);
+    latestPins = key;
+    Pins pins = (Pins) holders.computeIfAbsent(key, absent -> new Pins());
+    use(key, nowMillis);
+    return pins;
+  }
+
   /** The moments of a pin id; empty if they have been dropped. */
   synchronized List<Moment> pinned(long namespaceUid, long pinId, long nowMillis) {
+    return List.copyOf(usedPins(namespaceUid, pinId, nowMillis).moments);
+  }
+
+  /** The groups of a pin id; empty if they have been dropped. */
+  synchronized List<ScanResponse> pinnedGroups(long namespaceUid, long pinId, long nowMillis) {
+    return List.copyOf(usedPins(namespaceUid, pinId, nowMillis).groups);
+  }
+
+  private Pins usedPins(long namespaceUid, long pinId, long nowMillis) {
     PinKey key = new PinKey(namespaceUid, pinId);
     if (!(holders.get(key) instanceof Pins pins) || isIdle(pins, nowMillis)) {
-      return List.of();
+      return new Pins();
     }
     latestPins = key;
     use(key, nowMillis);
-    return List.copyOf(pins.moments);
+    return pins;
   }
 
   private @Nullable Holder use(Object key, long nowMillis) {

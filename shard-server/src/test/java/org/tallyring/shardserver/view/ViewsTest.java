@@ -8,6 +8,8 @@ import java.util.Objects;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.shardserver.engine.Batches;
@@ -39,6 +41,19 @@ final class ViewsTest {
             .setRankKeys(true)
             .build(),
         Calendar.UTC);
+  }
+
+  @Test
+  void pinnedGroupsAreChargedUntilTheyExpire() {
+    ScanResponse groups =
+        ScanResponse.newBuilder().addGroups(ScanGroup.getDefaultInstance()).build();
+    views.pinGroups(UID, 1, groups, 0);
+    assertThat(views.pinnedGroups(UID, 1, 1)).containsExactly(groups);
+    assertThat(views.bytes()).isPositive();
+
+    views.expire(range -> true, 1 + Views.IDLE_MILLIS);
+    assertThat(views.pinnedGroups(UID, 1, 1 + Views.IDLE_MILLIS)).isEmpty();
+    assertThat(views.bytes()).isZero();
   }
 
   private static Views.Part part(int range, long frozenAt, long builtAt) {

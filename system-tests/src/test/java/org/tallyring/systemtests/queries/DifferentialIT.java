@@ -224,6 +224,36 @@ final class DifferentialIT {
   }
 
   @Test
+  void ranksOfLabelValuesEqualSql() {
+    Surfaces surfaces = new Surfaces(cluster);
+    Findings findings = new Findings();
+    for (QuerySpec ranking :
+        generate(SEED + 3)
+            .filter(query -> query.is("ranking") && query.has("by") && !query.has("keys"))
+            .limit(QUERIES / 35)
+            .toList()) {
+      List<?> rows =
+          (List<?>) Objects.requireNonNull(ExpectedDocument.of(warehouse, ranking).get("rows"));
+      for (String value : ranking.option("by").equals("country") ? Shop.COUNTRIES : Shop.DEVICES) {
+        ValueRank rank = new ValueRank(ranking, rows, value);
+        QuerySpec query = rank.query();
+        Query built = JavaQueries.of(query);
+        Map.of(
+                "GET",
+                surfaces.get(query),
+                "POST",
+                surfaces.post(query),
+                "Java",
+                JavaQueries.document(built, client(query).query(built)))
+            .forEach(
+                (surface, actual) ->
+                    findings.check(surface, query, rank.expected(), rank.comparable(actual)));
+      }
+    }
+    findings.assertNone();
+  }
+
+  @Test
   void combinedReadsSeeAcknowledgedWrites() {
     try (TallyringClient client =
         create("board", Map.of("name", "board", "metrics", List.of("points")))) {

@@ -40,6 +40,7 @@ final class FilterSql {
     if (query.has("contains")) {
       sql.append(" AND contains(id, '").append(query.option("contains")).append("')");
     }
+    query.list("except").forEach(key -> sql.append(" AND id <> '").append(key).append("'"));
     return sql;
   }
 

@@ -46,6 +46,8 @@ final class JavaQueries {
           switch (name) {
             case "prefix" -> query.prefix(value);
             case "contains" -> query.contains(value);
+            case "except" -> query.except(spec.list(name));
+            case "value" -> query.rankOfValue(value, spec.number("neighbors", 0));
             case "by" -> query.by(value.split(",", -1));
             case "include" -> query.include(value.split(",", -1));
             case "score" -> query.score(value);

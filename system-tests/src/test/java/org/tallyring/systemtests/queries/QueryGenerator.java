@@ -64,11 +64,20 @@ final class QueryGenerator {
                     pick(List.of(Unit.HOUR, Unit.DAY, Unit.WEEK)), shop.randomTime(random), random)
                 : SelectedTime.random(shop, random);
         QuerySpec query = new QuerySpec(shop, command, metric, key, time, where, options);
-        if (hasValidTime(query)) {
+        if (hasValidTime(query) && !readsItsMetricTwice(query)) {
           return query;
         }
       }
     }
+  }
+
+  /**
+   * In the released scope, a metric that includes itself has two counts, but {@link Sums} has one.
+   */
+  private static boolean readsItsMetricTwice(QuerySpec query) {
+    return query.filtersMetricOnly()
+        && query.list("include").contains(query.metric())
+        && !query.where().stream().allMatch(Where::isCondition);
   }
 
   private static boolean hasValidTime(QuerySpec query) {
@@ -127,6 +136,12 @@ final class QueryGenerator {
     if (!command.equals("count")) {
       maybe(options, 15, "prefix", "/blog/", "/", "lamp", "/shop/st", "nothing");
       maybe(options, 12, "contains", "lamp", "ü", "%_", "o", " ");
+      maybe(
+          options,
+          25,
+          "except",
+          pick(Shop.KEYS),
+          String.join(",", pick(Shop.KEYS), "never counted", pick(Shop.KEYS), pick(Shop.KEYS)));
     }
     switch (command) {
       case "cohorts" -> maybe(options, 100, "step", "day", "day", "week", "month");

@@ -126,7 +126,10 @@ record QuerySpec(
     List<Map.Entry<String, String>> all =
         new ArrayList<>(new TreeMap<>(time.parameters()).entrySet());
     where.forEach(filter -> all.add(Map.entry("where", filter.text())));
-    all.addAll(options.entrySet());
+    options.entrySet().stream()
+        .filter(option -> !option.getKey().equals("except"))
+        .forEach(all::add);
+    list("except").forEach(excluded -> all.add(Map.entry("except", excluded)));
     return all;
   }
 

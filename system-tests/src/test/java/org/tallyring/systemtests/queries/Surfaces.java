@@ -88,6 +88,7 @@ record Surfaces(Standalone cluster) {
   private JsonNode post(QuerySpec query, ObjectNode body) {
     query.time().parameters().forEach(body::put);
     query.options().forEach(body::put);
+    query.list("except").forEach(body.putArray("except")::add);
     query.where().forEach(filter -> body.withArrayProperty("where").add(filter.text()));
     if (!query.is("funnel")) {
       body.put("metric", query.metric());

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -282,6 +283,16 @@ final class QueryOptionsIT {
           BAD_PARAMETER  | "cohorts":true,"step":"month","by":"country"
           BAD_PARAMETER  | "steps":"m,n","include":"n"
           BAD_STRATEGY   | "metric":"users","cohorts":true,"step":"month"
+          BAD_PARAMETER  | "top":"overall","by":"country,key","step":"day"
+          BAD_PARAMETER  | "top":"overall","rank_of":"a","step":"day"
+          BAD_PARAMETER  | "value":"DE"
+          BAD_PARAMETER  | "value":"DE","by":"country","rank_of":"a"
+          BAD_PARAMETER  | "value":"DE","by":"country,key"
+          BAD_PARAMETER  | "value":"DE","by":"country,device"
+          BAD_PARAMETER  | "value":"DE","by":"country","step":"day"
+          BAD_WINDOW     | "step":"30s","last":"1h"
+          BAD_WINDOW     | "step":"0m","last":"1h"
+          BAD_WINDOW     | "start":1714521600
           BAD_STRATEGY   | "metric":"hitters"
           BAD_STRATEGY   | "metric":"hitters","rank_of":"a"
           """)
@@ -341,6 +352,183 @@ final class QueryOptionsIT {
         .isEqualTo(400);
     assertThat(cluster.api().post("/v1/namespaces/case161/query", "{\"ranks_of\":[]}").status())
         .isEqualTo(400);
+  }
+
+  @Test
+  void case157RejectsAListOfLabelsThatWouldMultiplyAnOrder() {
+    Path orders = caseFile("report-157-product-in-two-categories/orders.jsonl");
+    Tally.Outcome refused =
+        cluster
+            .tally()
+            .replay(
+                orders,
+                "case157",
+                "--metric",
+                "orders",
+                "--key",
+                "product",
+                "--label",
+                "category=categories");
+    assertThat(refused.exitCode()).isEqualTo(2);
+    assertThat(refused.stderr()).contains("label column categories has several values in record 1");
+
+    cluster
+        .tally()
+        .replay(orders, "case157", "--metric", "listed", "--key", "categories", "--key", "product")
+        .assertSuccess();
+    assertThat(items(get("case157/metrics/listed/top-k?prefix=sale%7C")))
+        .containsExactly("sale|lamp 2");
+    assertThat(cluster.api().get("/v1/namespaces/case157/metrics/orders/total").status())
+        .as("the rejected import has created nothing")
+        .isEqualTo(404);
+  }
+
+  @Test
+  void case158PagesAndRanksTeams() throws IOException {
+    post("", "{\"name\":\"case158\",\"metrics\":[{\"name\":\"xp\",\"labels\":[\"team\"]}]}");
+    post(
+        "/case158/events", Files.readString(caseFile("report-158-pages-of-a-team-board/xp.jsonl")));
+    String board = "case158/metrics/xp/ranking?by=team&page_size=2";
+    JsonNode first = get(board);
+    post(
+        "/case158/events",
+        "{\"key\":\"dee\",\"metric\":\"xp\",\"delta\":25,\"labels\":{\"team\":\"gold\"}}");
+
+    assertThat(first.findValuesAsText("value")).containsExactly("red", "blue");
+    assertThat(first.has("note")).isFalse();
+    assertThat(get(board + "&page_token=" + first.path("next_page_token").asText()).path("rows"))
+        .hasToString(
+            "[{\"value\":\"green\",\"count\":20,\"rank\":3},{\"value\":\"gold\",\"count\":10,\"rank\":4}]");
+    String rank = "rank --namespace case158 --by team ";
+    assertThat(cluster.tally().succeed(rank + "--value gold --neighbors 1 --output csv").lines())
+        .containsExactly("rank,team,count", "1,red,40", "2,gold,35", "3,blue,30");
+    assertThat(cluster.tally().succeed(rank + "--value gold").lines()).contains("#2 of 4");
+    assertThat(cluster.tally().succeed(rank + "gold").stderr()).contains("--value gold");
+  }
+
+  @Test
+  void theRankOfAPairOfLabelValues() {
+    JsonNode rank = get(M + "ranks?by=country,device&value=US,phone&neighbors=1");
+    assertThat(rank.path("rank").asInt()).isEqualTo(3);
+    assertThat(rank.at("/above/0/values")).hasToString("{\"country\":\"DE\",\"device\":\"phone\"}");
+    assertThat(get(M + "ranks?by=country,device&value=US,tv").path("rank").asInt()).isZero();
+  }
+
+  @Test
+  void case159HidesABannedPlayer() throws IOException {
+    post("", "{\"name\":\"case159\",\"metrics\":[\"points\",\"banned\"]}");
+    post(
+        "/case159/events",
+        Files.readString(caseFile("report-159-hide-a-banned-player/points.jsonl"))
+            .replaceAll(".*banned.*", ""));
+    String points = "case159/metrics/points/";
+    assertThat(items(get(points + "top-k?except=mal&last=1h"))).containsExactly("ada 90", "bob 70");
+    assertThat(get(points + "ranks/bob?except=mal").path("rank").asInt()).isEqualTo(2);
+
+    // The ranking is maintained by now, and must skip the key's new increments too.
+    post("/case159/events", "{\"key\":\"mal\",\"metric\":\"points\",\"delta\":500}");
+    assertThat(get(points + "ranks/mal?except=mal").path("rank").asInt()).isZero();
+    assertThat(get(points + "counts/mal").path("count").asInt()).isEqualTo(1_499);
+  }
+
+  @Test
+  void cases162And163ServeAGrafanaPanel() {
+    replay("case162", "report-162-time-picker-of-grafana/views.csv", "page", "views");
+    String views = "case162/metrics/clicks/";
+    String range = "start=1798416000000&end=1798588799999";
+    for (String time :
+        List.of(range, "start=2026-12-28T00:00:00.000Z&end=2026-12-29T23:59:59.999Z")) {
+      assertThat(get(views + "total?" + time).path("total").asInt()).isEqualTo(32);
+    }
+    assertThat(get(views + "total?window=day&at=1798416000000").path("total").asInt())
+        .isEqualTo(18);
+    assertThat(get(views + "series?step=1d&" + range).findValuesAsText("count"))
+        .containsExactly("18", "14");
+    assertThat(
+            get(views + "series?step=1d&by=key&k=2&top=overall&" + range)
+                .path("points")
+                .valueStream()
+                .map(QueryOptionsIT::items))
+        .containsExactly(List.of("lamp 9", "desk 8"), List.of("lamp 9", "desk 2"));
+  }
+
+  @Test
+  void theOverallTopKeysHaveAPointInEveryStep() {
+    String lines = M + "series?step=day&start=2024-05-01&end=2024-05-03&by=key&top=overall";
+    JsonNode top = get(lines + "&k=1&compare=period");
+    assertThat(top.path("points").valueStream().map(QueryOptionsIT::items))
+        .containsExactly(List.of("a 0"), List.of("a 101"));
+    assertThat(top.at("/points/1/count").asInt()).isEqualTo(104);
+    assertThat(get(lines + "&where=m=8").path("points").valueStream().map(QueryOptionsIT::items))
+        .containsExactly(List.of("b 5"), List.of("b 3"));
+    assertThat(get(lines + "&where=m=9").findValues("id")).isEmpty();
+  }
+
+  /**
+   * There is one increment every 10 minutes, and the clocks go back an hour at 03:00 on 27 October.
+   */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+    step=30m&start=2024-10-27T00:00Z&end=2024-10-27T02:00Z | 2024-10-27T02:00:00+02:00 | 3 3 3 3
+    step=90m&start=2024-10-27T00:10&end=2024-10-27T04:00   | 2024-10-27T00:00:00+02:00 | 9 15 9
+    step=6h&start=2024-10-26T20:00&end=2024-10-27T07:00    | 2024-10-26T18:00:00+02:00 | 36 42 36
+    step=6h&last=12h&end=2024-10-27T07:00                  | 2024-10-27T00:00:00+02:00 | 42 36
+    step=2d&start=2024-10-25&end=2024-10-28                | 2024-10-24T00:00:00+02:00 | 288 294
+    step=7d&start=2024-10-26&end=2024-10-27                | 2024-10-21T00:00:00+02:00 | 1014
+    """)
+  void stepsOfALengthFollowTheLocalClock(String query, String start, String counts) {
+    JsonNode series = get(clock() + query);
+    assertThat(series.path("start").asText()).isEqualTo(start);
+    assertThat(series.path("bucket").asText()).isEqualTo(query.split("[=&]", -1)[1]);
+    assertThat(String.join(" ", series.findValuesAsText("count"))).isEqualTo(counts);
+  }
+
+  @Test
+  void aStepOfALengthIsComparedWithTheSameDaysOfTheWeekBefore() {
+    assertThat(
+            get(clock() + "step=2d&start=2024-11-02&end=2024-11-04&compare=week")
+                .findValuesAsText("compared_count"))
+        .containsExactly("288", "294");
+  }
+
+  /**
+   * The series route of a namespace with an increment every 10 minutes. Event ids make a second
+   * call harmless.
+   */
+  private static String clock() {
+    post("", "{\"name\":\"clock\",\"time_zone\":\"Europe/Berlin\",\"retention\":\"minute=30d\"}");
+    long start = Instant.parse("2024-10-20T00:00:00Z").toEpochMilli();
+    post(
+        "/clock/events",
+        IntStream.range(0, 10 * 144)
+            .mapToObj(
+                i ->
+                    "{\"metric\":\"clicks\",\"key\":\"a\",\"event_id\":\"%d\",\"time\":%d}"
+                        .formatted(i, start + i * 600_000L))
+            .collect(Collectors.joining("\n")));
+    return "clock/metrics/clicks/series?";
+  }
+
+  @Test
+  void case164ReadsLapTimes() {
+    cluster
+        .tally()
+        .replay(
+            caseFile("report-164-lap-times-in-minutes/laps.csv"),
+            "case164",
+            "--metric",
+            "lap",
+            "--strategy",
+            "min",
+            "--key",
+            "driver",
+            "--delta",
+            "time")
+        .assertSuccess();
+    assertThat(items(get("case164/metrics/lap/top-k"))).containsExactly("bob 87.452", "ada 91.004");
   }
 
   private static Path caseFile(String name) {

@@ -123,7 +123,7 @@ public final class Calendar {
   }
 
   /** Converts an instant to local time, in milliseconds since 1970-01-01T00:00 local. */
-  long localTime(long timeMillis) {
+  public long localTime(long timeMillis) {
     return timeMillis + offsetMillis(timeMillis);
   }
 

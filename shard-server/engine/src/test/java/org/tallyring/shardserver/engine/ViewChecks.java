@@ -10,8 +10,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.Probe;
@@ -45,6 +47,7 @@ final class ViewChecks {
   final Multiset<RangeView.Refresh> refreshes = HashMultiset.create();
 
   private final Map<Key, RangeView> views = new HashMap<>();
+  private final Map<String, ByteString> excludedKeys = new HashMap<>();
   private final Random random;
 
   ViewChecks(long seed) {
@@ -60,7 +63,9 @@ final class ViewChecks {
                 Interval.window(WindowLevel.ALL, 0),
                 last(WindowLevel.HOUR, 30, now),
                 last(WindowLevel.DAY, 14, now))) {
-          check(cluster.owner(range), plan(metric, time, Map.of()));
+          Set<ByteString> except =
+              time.level() == WindowLevel.HOUR ? excluded(cluster.owner(range), metric) : Set.of();
+          check(cluster.owner(range), plan(metric, time, Map.of()).addAllExcept(except));
           if (metric.getLabelsCount() > 0) {
             check(
                 cluster.owner(range),
@@ -69,6 +74,19 @@ final class ViewChecks {
         }
       }
     }
+  }
+
+  /** The first top key that a metric had, which is likely to change again. */
+  private Set<ByteString> excluded(FlushingEngine owner, MetricDefinition metric) {
+    ScanPlan allTime =
+        plan(metric, Interval.window(WindowLevel.ALL, 0), Map.of()).clearPeriod().build();
+    RangeView view = views.get(new Key(owner.engine, allTime, WindowLevel.ALL, Long.MAX_VALUE));
+    if (view != null && !excludedKeys.containsKey(metric.getName())) {
+      view.ranking().select(ALL_ROWS, any -> true).getGroups(0).getRowsList().stream()
+          .limit(1)
+          .forEach(top -> excludedKeys.put(metric.getName(), top.getKey()));
+    }
+    return Stream.ofNullable(excludedKeys.get(metric.getName())).collect(Collectors.toSet());
   }
 
   static Interval last(WindowLevel level, int buckets, long now) {

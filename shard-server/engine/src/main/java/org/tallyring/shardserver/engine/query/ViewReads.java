@@ -222,7 +222,7 @@ public final class ViewReads {
         changes.forEach(
             onlySlot,
             (slot, combination, amount, millis) -> {
-              if (millis < start || millis >= time.endMillis()) {
+              if (millis < start || millis >= time.endMillis() || scan.excludes(keys, slot)) {
                 return;
               }
               if (filtered && combination == KeyTable.NO_SLOT) {
