@@ -1,9 +1,9 @@
 package org.tallyring.node.zookeeper;
 
+import com.google.common.collect.Maps;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.Vote;
@@ -24,10 +24,12 @@ class AvoidingElection extends ReconnectingElection {
    */
   private static final Duration NEEDED_AFTER = Duration.ofSeconds(3);
 
-  private final QuorumPeer peer;
+  private final int voters;
 
-  // Guarded by this object's lock.
-  private Set<Long> avoided = Set.of();
+  /** Guards the fields below. ZooKeeper holds this object's own lock while it reads its disk. */
+  private final Object lock = new Object();
+
+  private Map<Long, Long> avoidedSince = Map.of();
   private long withoutQuorumSince;
 
   /** Whether the last election needed the servers that are avoided now. */
@@ -35,25 +37,30 @@ class AvoidingElection extends ReconnectingElection {
 
   AvoidingElection(QuorumPeer peer, QuorumCnxManager connections) {
     super(peer, connections);
-    this.peer = peer;
+    voters = peer.getVotingView().size();
   }
 
   /** See {@link EnsembleZooKeeper#followLinks}. */
-  synchronized void followLinks(Map<Integer, Boolean> sound) {
+  void followLinks(Map<Integer, Boolean> sound) {
     long partners = sound.values().stream().filter(Boolean::booleanValue).count();
-    Set<Long> next =
-        2 * (partners + 1) > peer.getVotingView().size()
-            ? sound.entrySet().stream()
-                .filter(link -> !link.getValue())
-                .map(link -> link.getKey().longValue())
-                .collect(Collectors.toSet())
-            : Set.of();
-    needed &= avoided.containsAll(next) && !next.isEmpty();
-    avoided = next;
+    Map<Long, Long> next = new HashMap<>();
+    synchronized (lock) {
+      if (2 * (partners + 1) > voters) {
+        for (long server : Maps.filterValues(sound, works -> !works).keySet()) {
+          next.put(server, avoidedSince.getOrDefault(server, System.nanoTime()));
+        }
+      }
+      needed &= !next.isEmpty() && avoidedSince.keySet().containsAll(next.keySet());
+      avoidedSince = next;
+    }
   }
 
-  synchronized boolean avoids(long server) {
-    return avoided.contains(server) && !needed;
+  /** Whether a server has been avoided for at least this long. */
+  boolean avoids(long server, Duration time) {
+    synchronized (lock) {
+      Long since = avoidedSince.get(server);
+      return since != null && !needed && System.nanoTime() - since >= time.toNanos();
+    }
   }
 
   @Override
@@ -62,14 +69,20 @@ class AvoidingElection extends ReconnectingElection {
     return super.lookForLeader();
   }
 
-  private synchronized void restartWait() {
-    withoutQuorumSince = System.nanoTime();
-    needed = false;
+  private void restartWait() {
+    synchronized (lock) {
+      withoutQuorumSince = System.nanoTime();
+      needed = false;
+    }
   }
 
-  private synchronized boolean accepts(long leader) {
-    needed |= avoids(leader) && System.nanoTime() - withoutQuorumSince >= NEEDED_AFTER.toNanos();
-    return !avoids(leader);
+  private boolean accepts(long leader) {
+    synchronized (lock) {
+      needed |=
+          avoidedSince.containsKey(leader)
+              && System.nanoTime() - withoutQuorumSince >= NEEDED_AFTER.toNanos();
+      return !avoids(leader, Duration.ZERO);
+    }
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -72,7 +73,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private static final int START_SECONDS = 60;
 
   /** In both periods, a follower leaves its leader only if their link stays broken this long. */
-  private static final int BROKEN_LINK_SECONDS = 2;
+  private static final Duration BROKEN_LINK_GRACE = Duration.ofSeconds(2);
 
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
   private static final int INIT_LIMIT_MILLIS = 10_000;
@@ -136,10 +137,10 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       return (AvoidingElection) makeLEStrategy();
     }
 
-    private void leaveAvoidedLeader() {
+    private void leaveAvoidedLeader(Duration grace) {
       if (follower instanceof LeavingFollower following) {
         long leaderId = getCurrentVote().getId();
-        if (election().avoids(leaderId)) {
+        if (election().avoids(leaderId, grace)) {
           log.warn(
               "Leaving ZooKeeper's leader, voter {}: the link to its node is broken", leaderId);
           new Thread(following::leave, "leave-leader").start();
@@ -199,7 +200,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       inQuorum = state == ZabState.BROADCAST;
       if (state == ZabState.DISCOVERY) {
         // The link may have broken since the vote.
-        leaveAvoidedLeader();
+        leaveAvoidedLeader(Duration.ZERO);
       } else if (state == ZabState.BROADCAST) {
         log.info(
             "ZooKeeper's leader is voter {}, after {} ms without a quorum",
@@ -407,8 +408,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     Peer running = requireNonNull(peer);
     running.election().followLinks(sound);
     boolean warmingUp = inQuorum && System.nanoTime() - running.warmAt < 0;
-    CompletableFuture.delayedExecutor(warmingUp ? BROKEN_LINK_SECONDS : 0, TimeUnit.SECONDS)
-        .execute(running::leaveAvoidedLeader);
+    Duration grace = warmingUp ? BROKEN_LINK_GRACE : Duration.ZERO;
+    CompletableFuture.delayedExecutor(grace.toMillis(), TimeUnit.MILLISECONDS)
+        .execute(() -> running.leaveAvoidedLeader(grace));
   }
 
   /** Completes when the server first serves clients. */

@@ -41,9 +41,8 @@ final class CoordinationLosses {
   synchronized Set<Long> check(List<Member> monitored, boolean coordinated) {
     checks.keySet().retainAll(monitored.stream().map(Member::getIncarnation).toList());
     checksUntilSteady = coordinated ? Math.max(0, checksUntilSteady - 1) : CHECKS_UNTIL_STEADY;
-    if (checksUntilSteady == 0) {
-      checks.replaceAll((peer, count) -> Math.min(count + 1, CHECKS_UNTIL_LOST));
-    }
+    checks.replaceAll(
+        (peer, count) -> checksUntilSteady > 0 ? 0 : Math.min(count + 1, CHECKS_UNTIL_LOST));
     return checks.entrySet().stream()
         .filter(peer -> peer.getValue() >= CHECKS_UNTIL_LOST)
         .map(Map.Entry::getKey)

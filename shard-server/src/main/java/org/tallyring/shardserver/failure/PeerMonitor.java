@@ -295,12 +295,10 @@ public final class PeerMonitor implements AutoCloseable {
   private void reportVoterLinks(ClusterView view) {
     Map<Integer, Boolean> sound = new HashMap<>();
     for (Member peer : registered.values()) {
-      if (peer.getVoterId() > 0 && !peer.getId().equals(shardId)) {
-        // A link without heartbeats shows little, so the peer's monitors decide too.
-        sound.put(
-            peer.getVoterId(),
-            links.link(peer).fault().isEmpty()
-                && (monitored.contains(peer) || view.members().containsKey(peer.getId())));
+      // A link without heartbeats does not show soon that its peer has died.
+      boolean isKnown = monitored.contains(peer) || view.members().containsKey(peer.getId());
+      if (peer.getVoterId() > 0 && !peer.getId().equals(shardId) && isKnown) {
+        sound.put(peer.getVoterId(), links.link(peer).fault().isEmpty());
       }
     }
     if (!sound.equals(voterLinks)) {

@@ -162,7 +162,9 @@ final class LinkSimulationTest {
       workload.stop();
       workload.fill();
       Duration start = Duration.ofNanos(timeline.nanos());
-      workload.verify(ofSeconds(2));
+      // Producers also try the shard with the outdated view. Meanwhile the other shards go idle,
+      // and date their rankings only after a long poll.
+      workload.verify(ofSeconds(fault == Fault.CUT_FROM_ZOOKEEPER ? 4 : 2));
       requireNoMoves(FAULT.dividedBy(2).minusNanos(timeline.nanos()).plus(start));
 
       long epochs = epochs();
@@ -185,7 +187,7 @@ final class LinkSimulationTest {
 
       timeline.runUntil(this::areAllRangesHeld, ofMillis(3_500), () -> "a range is not served");
 
-      assertThat(view().members()).containsKey(target.id);
+      assertThat(view().registered()).containsKey(target.id);
       timeline.runFor(FAULT);
       workload.stop();
       cluster.awaitSettled(FaultRun.BALANCE_BOUND);

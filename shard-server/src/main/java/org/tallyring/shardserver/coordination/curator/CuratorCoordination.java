@@ -205,7 +205,9 @@ public final class CuratorCoordination implements Coordination {
   @Override
   public boolean isResponsive() {
     ZooKeeper current = handle;
-    return Coordination.super.isResponsive() && current != null && !ServerSelector.isLate(current);
+    return Coordination.super.isResponsive()
+        && current != null
+        && !ServerSelector.isSilent(current);
   }
 
   @Override

@@ -9,7 +9,6 @@ import com.google.common.base.Suppliers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
@@ -19,7 +18,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ConnectStringParser;
@@ -85,8 +83,8 @@ public final class ServerSelector implements HostProvider {
 
   private volatile boolean hasConnected;
 
-  /** Whether the last heartbeat has timed out. */
-  private volatile boolean late;
+  /** Whether the connected server has ignored the last heartbeat and a probe. */
+  private volatile boolean silent;
 
   /** The longest recent latency of a heartbeat. Confined to the monitoring thread. */
   private double latencyMillis = MAX_LATENCY_MILLIS;
@@ -120,9 +118,9 @@ public final class ServerSelector implements HostProvider {
     return () -> follower && known == selector.role;
   }
 
-  /** Whether a heartbeat of the session is overdue. */
-  static boolean isLate(ZooKeeper session) {
-    return requireNonNull(BY_SESSION.get(session)).late;
+  /** Whether the session's server has stopped responding. */
+  static boolean isSilent(ZooKeeper session) {
+    return requireNonNull(BY_SESSION.get(session)).silent;
   }
 
   /** Monitors the session that uses this selector, in the background, while it is alive. */
@@ -151,15 +149,16 @@ public final class ServerSelector implements HostProvider {
     long timeout = Math.max(HEARTBEAT_MILLIS, (long) latencyMillis);
     long start = System.nanoTime();
     CountDownLatch response = heartbeat(session);
-    late = !response.await(timeout, MILLISECONDS);
     // A heartbeat also waits behind the session's writes, so only the probe is evidence.
-    boolean leave =
-        late
+    silent =
+        !response.await(timeout, MILLISECONDS)
             && ServerProbe.check(server)
                     .completeOnTimeout(Status.SILENT, 2 * timeout, MILLISECONDS)
                     .join()
                 == Status.SILENT
-            && response.getCount() > 0
+            && response.getCount() > 0;
+    boolean leave =
+        silent
             && search().filter(other -> !other.equals(server)).isPresent()
             && response.getCount() > 0
             && server.equals(connected);
@@ -203,19 +202,20 @@ public final class ServerSelector implements HostProvider {
   }
 
   private Optional<InetSocketAddress> search() {
-    List<InetSocketAddress> all = Stream.generate(() -> servers.next(0)).limit(size()).toList();
-    for (InetSocketAddress server : all) {
-      if (ServerProbe.ofLocal(server).equals(Optional.of(Status.FOLLOWING))) {
-        return Optional.of(server);
-      }
-    }
     CompletableFuture<Optional<InetSocketAddress>> found = new CompletableFuture<>();
-    all.forEach(server -> THREADS.execute(() -> poll(server, found)));
+    for (int i = 0; i < size(); i++) {
+      // Resolving a name can block.
+      THREADS.execute(() -> poll(servers.next(0), found));
+    }
     return found.completeOnTimeout(Optional.empty(), SEARCH_MILLIS, MILLISECONDS).join();
   }
 
   private void poll(
       InetSocketAddress server, CompletableFuture<Optional<InetSocketAddress>> found) {
+    if (ServerProbe.ofLocal(server).isEmpty()) {
+      // A local follower needs no probe, and comes first.
+      LockSupport.parkNanos(MILLISECONDS.toNanos(POLL_MILLIS));
+    }
     while (!found.isDone()) {
       Status status = ServerProbe.check(server).join();
       if (status == Status.FOLLOWING) {
@@ -232,7 +232,7 @@ public final class ServerSelector implements HostProvider {
   @Override
   public void onConnected() {
     hasConnected = true;
-    late = false;
+    silent = false;
     servers.onConnected();
     failedSearches.set(0);
     selections.set(0);
