@@ -53,8 +53,24 @@ final class JsonObjectReader implements JsonEvents {
   private final List<String> labels;
   private final List<RowCondition> conditions;
 
-  /** The values of each array element, buffered until the enclosing fields are known. */
-  private final List<@Nullable String[]> elements = new ArrayList<>();
+  /** An element of the innermost array, or of an outer one if the array in it is empty. */
+  private static final class Element {
+    final @Nullable String[] values;
+    final int depth;
+    final boolean hasEmptyArray;
+
+    /** The depth of the outermost element that this is the first row of. */
+    int beginsAt;
+
+    Element(@Nullable String[] values, int depth, boolean hasEmptyArray) {
+      this.values = values;
+      this.depth = depth;
+      this.hasEmptyArray = hasEmptyArray;
+    }
+  }
+
+  /** Buffered until the enclosing fields are known. */
+  private final List<Element> elements = new ArrayList<>();
 
   private int arrayCount;
 
@@ -137,6 +153,7 @@ final class JsonObjectReader implements JsonEvents {
         amountsByArrays.computeIfAbsent(
             List.copyOf(arrays),
             absent -> new ListAmounts(columns, column -> depth(column.text())));
+    elements.removeIf(element -> element.hasEmptyArray && !list.isEvent(element.depth));
     if (list.begin(elements.size()) == 0) {
       handler.leftOut(line);
     } else if (elements.isEmpty()) {
@@ -145,11 +162,13 @@ final class JsonObjectReader implements JsonEvents {
           Arrays.stream(names)
               .map(name -> name != null && depth(name) > 0 ? "0" : null)
               .toArray(String[]::new);
-      Arrays.fill(row, FIRST_LABEL, firstCondition, null);
-      elements.add(row);
+      Arrays.fill(row, FIRST_LABEL, secondKey, null);
+      elements.add(new Element(row, 0, true));
     }
     int ordinal = 0;
-    for (@Nullable String[] element : elements) {
+    for (Element each : elements) {
+      @Nullable String[] element = each.values;
+      list.beginElement(each.beginsAt);
       inheritEnclosingFields(element);
       element[EVENT_ID] =
           identity != null
@@ -328,10 +347,15 @@ final class JsonObjectReader implements JsonEvents {
       } else {
         inner = readValue(parser, path);
       }
-      if (arrayCount == before) {
-        elements.add(values.clone());
+      if (elements.size() == first) {
+        elements.add(new Element(values.clone(), depth(path), arrayCount > before));
       }
-      elements.subList(first, elements.size()).forEach(this::inheritEnclosingFields);
+      if (elements.size() > first) {
+        elements.get(first).beginsAt = depth(path);
+        elements
+            .subList(first, elements.size())
+            .forEach(element -> inheritEnclosingFields(element.values));
+      }
       clear(path);
       if (elements.size() > MAX_ELEMENTS) {
         elements.clear();

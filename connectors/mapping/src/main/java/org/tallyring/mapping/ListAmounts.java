@@ -33,14 +33,18 @@ public final class ListAmounts {
   private final boolean selectsElements;
   private final boolean hasOuterId;
 
-  /** Whether the list holds nothing but labels, and so describes one event instead of several. */
-  private final boolean hasOnlyLabels;
+  /** The number of lists that the columns of an event are in. Deeper lists hold only labels. */
+  private final int eventDepth;
+
+  /** The error of a second row of one event, by its line; null without a list of labels. */
+  private final @Nullable LongFunction<String> severalLabels;
 
   /** The error of a second row, by its line, if an amount belongs to none of the rows. */
   private @Nullable LongFunction<String> unassignable;
 
   private boolean isEmpty;
   private int rows;
+  private int rowsOfEvent;
 
   /**
    * Classifies the amounts of a mapping.
@@ -62,17 +66,20 @@ public final class ListAmounts {
     int selection = Math.max(id, deepest.applyAsInt(columns.rows().columns().stream()));
     selectsElements = selection > 0;
     hasOuterId = id < all;
-    int event = Math.max(numbers, Math.max(subject, selection));
-    hasOnlyLabels = event == 0 && all > 0 && !columns.legacy();
+    int condition =
+        deepest.applyAsInt(
+            columns.rows().columns().stream().filter(column -> !isLabel(columns, column)));
+    int event = Math.max(Math.max(numbers, subject), Math.max(id, condition));
+    severalLabels = event < all && !columns.legacy() ? severalLabels(columns, depth) : null;
+    eventDepth = severalLabels == null ? all : event;
+    if (eventDepth == 0) {
+      return;
+    }
     for (String metric : AmountParser.fixedMetrics(columns, DELTA)) {
       List<ColumnRef> read =
           columns.numbersOf(metric).stream().map(columns.numbers()::get).toList();
       int own = read.isEmpty() ? Math.max(target, selection) : deepest.applyAsInt(read.stream());
-      if (read.isEmpty() && event < all && !columns.legacy()) {
-        ColumnRef label =
-            Collections.max(columns.labels().values(), Comparator.comparingInt(depth));
-        unassignable = line -> SEVERAL_VALUES.formatted(label.text(), line);
-      } else if (own == all || (own == numbers && subject == all) || columns.legacy()) {
+      if (own >= eventDepth || (own == numbers && subject == eventDepth) || columns.legacy()) {
         // In the second case each key inherits the amount, as the tags of a post do its views.
         perElement.add(metric);
       } else if (own == 0 && target == 0) {
@@ -84,12 +91,37 @@ public final class ListAmounts {
     }
   }
 
+  private static boolean isLabel(InputColumns columns, ColumnRef column) {
+    return columns.labels().values().stream().anyMatch(label -> label.text().equals(column.text()));
+  }
+
+  private static LongFunction<String> severalLabels(
+      InputColumns columns, ToIntFunction<ColumnRef> depth) {
+    ColumnRef label = Collections.max(columns.labels().values(), Comparator.comparingInt(depth));
+    return columns.numbers().isEmpty()
+        ? line -> SEVERAL_VALUES.formatted(label.text(), line)
+        : line -> OUTSIDE_LIST.formatted(columns.numbers().get(0).text(), line);
+  }
+
+  /** Whether an element of this many lists is an event although its next list is empty. */
+  boolean isEvent(int depth) {
+    return severalLabels != null && depth >= eventDepth;
+  }
+
+  /** Announces that the next row begins an element of this many lists. */
+  void beginElement(int depth) {
+    if (depth <= eventDepth) {
+      rowsOfEvent = 0;
+    }
+  }
+
   /** Starts a record, and returns its number of rows. An empty list may still yield one. */
   public int begin(int elements) {
     events.clear();
     rows = 0;
+    rowsOfEvent = 0;
     isEmpty = elements == 0;
-    return isEmpty && (hasOnlyLabels || (!perRecord.isEmpty() && !selectsElements)) ? 1 : elements;
+    return isEmpty && (isEvent(0) || (!perRecord.isEmpty() && !selectsElements)) ? 1 : elements;
   }
 
   /**
@@ -98,6 +130,9 @@ public final class ListAmounts {
    * @throws MappingException if the row would count an amount of its record again
    */
   public Set<String> nextOmitted(long line) {
+    if (severalLabels != null && ++rowsOfEvent > 1) {
+      throw new MappingException(severalLabels.apply(line));
+    }
     if (++rows == 1) {
       return isEmpty ? perElement : Set.of();
     }

@@ -164,6 +164,29 @@ final class JsonEventsTest {
   }
 
   @Test
+  void aListOfLabelsWithinAnotherCountsEachOuterElementOnce() throws IOException {
+    var options = options("key=items.sku", "label=tag=items.tags");
+
+    assertThat(
+            map(
+                options,
+                "{'items':[{'sku':'a','tags':['x']},{'sku':'b','tags':[]},{'sku':'c','tags':['y']}]}"))
+        .containsExactly("a units=1 {tag=x}", "b units=1 {tag=}", "c units=1 {tag=y}");
+    assertThatThrownBy(() -> map(options, "{'items':[{'sku':'a','tags':['x','y']}]}"))
+        .hasMessageContaining("label column items.tags has several values");
+  }
+
+  @Test
+  void aConditionOnAListOfLabelsDoesNotMultiplyItsRecord() throws IOException {
+    var options = options("key=who", "label=tag=tags", "where=tags!=hidden");
+
+    assertThat(map(options, "{'who':'a','tags':['hidden','x']}", "{'who':'b','tags':[]}"))
+        .containsExactly("a units=1 {tag=x}", "b units=1 {tag=}");
+    assertThatThrownBy(() -> map(options, "{'who':'a','tags':['x','y']}"))
+        .hasMessageContaining("label column tags has several values");
+  }
+
+  @Test
   void aListOfLabelsCountsItsRecordOnceOrIsRejected() throws IOException {
     for (Map<String, List<String>> options :
         List.of(
