@@ -25,6 +25,7 @@ import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.ResultTree;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.WindowKey;
+import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Serves the plain top keys or total of an open window from the rankings that are already collected
@@ -62,12 +63,17 @@ final class OpenWindowPlan {
       return Optional.empty();
     }
     Interval interval = time.scan().getPeriod().getAdded(0);
+    WindowLevel level = Windows.level(interval.getBucket()).orElseThrow();
+    // Only buckets are published, and a sliding window keeps hits instead.
+    if (plan.metric().hasSlidingWindow() && level != WindowLevel.ALL) {
+      return Optional.empty();
+    }
     OpenRankings.Open open =
         rankings.read(
             new WindowKey(
                 plan.namespace().getUid(),
                 plan.metric().getName(),
-                Windows.level(interval.getBucket()).orElseThrow(),
+                level,
                 interval.getStartMillis()));
     if (!open.covered() || open.coverage().isEmpty()) {
       return Optional.empty();
