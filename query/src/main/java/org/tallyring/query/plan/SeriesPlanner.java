@@ -2,6 +2,7 @@ package org.tallyring.query.plan;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -168,15 +169,18 @@ final class SeriesPlanner {
     long[] earlierStarts = starts(before);
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
     for (Interval step : steps) {
-      int first = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
+      int from = Arrays.binarySearch(presentStarts, step.startMillis());
       // The shifted buckets of a length need not be one of its steps, as with 2d and a week.
-      int last =
+      int to =
           length == null
-              ? first
-              : indexes[
-                  Arrays.binarySearch(presentStarts, width.previous(level, step.endMillis()))];
-      if (first < 0
-          || last < first
+              ? from
+              : Arrays.binarySearch(presentStarts, width.previous(level, step.endMillis()));
+      // The clocks may have skipped some of them.
+      IntSummaryStatistics existing =
+          Arrays.stream(indexes, from, to + 1).filter(index -> index >= 0).summaryStatistics();
+      int first = existing.getMin();
+      int last = existing.getMax();
+      if (last < 0
           || last >= earlierStarts.length
           || earlierStarts[first] < retained.startMillis()) {
         scan.addSlices(Period.getDefaultInstance());
@@ -186,10 +190,21 @@ final class SeriesPlanner {
                 length == null
                     ? step(earlierStarts[first])
                     : new Interval(
-                        level, width, earlierStarts[first], before.end(earlierStarts[last]))));
+                        level,
+                        width,
+                        earlierStarts[first],
+                        endWithRepetition(earlierStarts[last]))));
       }
     }
     return TimedScan.of(scan, time.span(retained)).withSteps(request, List.of());
+  }
+
+  /** The end of a bucket, or of the next one if the clocks went back and repeated it. */
+  private long endWithRepetition(long startMillis) {
+    long end = width.end(level, startMillis);
+    return time.calendar().localTime(end) == time.calendar().localTime(startMillis)
+        ? width.end(level, end)
+        : end;
   }
 
   private static long[] starts(Interval interval) {

@@ -33,10 +33,15 @@ record StepLength(long millis, WindowLevel level, BucketWidth width) {
     }
     long millis = length.toMillis();
     long bucket = LongMath.gcd(millis, HOUR_MILLIS);
-    if (millis % base.millis() != 0 || millis / bucket > SeriesPeriod.MAX_POINTS) {
+    if (millis % base.millis() != 0) {
       throw new IllegalArgumentException(
-          "step: %s (expected: a multiple of the metric's buckets of %s; a long step in whole hours)"
+          "step: %s (expected: a multiple of the metric's buckets of %s)"
               .formatted(DurationText.format(millis), base));
+    }
+    if (millis / bucket > SeriesPeriod.MAX_POINTS) {
+      throw new IllegalArgumentException(
+          "step: %s (expected: whole hours, for a step this long)"
+              .formatted(DurationText.format(millis)));
     }
     WindowLevel level =
         millis % DAY_MILLIS == 0

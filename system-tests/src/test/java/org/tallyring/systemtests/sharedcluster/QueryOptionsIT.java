@@ -106,6 +106,26 @@ final class QueryOptionsIT {
   }
 
   @Test
+  void theOpenHourOfASlidingWindowHasItsHits() {
+    post(
+        "",
+        "{\"name\":\"hits\",\"metrics\":[{\"name\":\"calls\",\"strategy\":\"sliding_window\",\"horizon\":\"1h\"}]}");
+    post("/hits/events", "{\"metric\":\"calls\",\"key\":\"a\"}");
+    String top = "hits/metrics/calls/top-k?";
+    Instant first = Instant.parse(get(top + "window=hour&at=current").path("as_of").asText());
+
+    // The first query may scan, and only later ones could use the collected rankings.
+    await()
+        .untilAsserted(
+            () -> {
+              JsonNode hour = get(top + "window=hour&at=current");
+              assertThat(Instant.parse(hour.path("as_of").asText())).isAfter(first.plusSeconds(1));
+              assertThat(items(hour))
+                  .isEqualTo(items(get(top + "window=hour&at=current&prefix=a")));
+            });
+  }
+
+  @Test
   void aFilteredRankingIsNotExactAfterLabelOverflow() {
     post(
         "/options/events",
@@ -484,6 +504,14 @@ final class QueryOptionsIT {
     assertThat(series.path("start").asText()).isEqualTo(start);
     assertThat(series.path("bucket").asText()).isEqualTo(query.split("[=&]", -1)[1]);
     assertThat(String.join(" ", series.findValuesAsText("count"))).isEqualTo(counts);
+  }
+
+  @Test
+  void aComparisonOfStepsIncludesARepeatedHour() {
+    assertThat(
+            get(clock() + "step=3h&start=2024-11-03T00:00&end=2024-11-03T06:00&compare=week")
+                .findValuesAsText("compared_count"))
+        .containsExactly("24", "18");
   }
 
   @Test
