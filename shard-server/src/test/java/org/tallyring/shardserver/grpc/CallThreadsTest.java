@@ -31,8 +31,9 @@ class CallThreadsTest {
   }
 
   @Test
-  void queriesLeaveTheEventLoop() {
-    assertThat(staysOnEventLoop(CounterServiceGrpc.getGetCountsMethod())).isFalse();
+  void countsStayOnTheEventLoopAndOtherQueriesLeaveIt() {
+    assertThat(staysOnEventLoop(CounterServiceGrpc.getGetCountsMethod())).isTrue();
+    assertThat(staysOnEventLoop(CounterServiceGrpc.getGetSeriesMethod())).isFalse();
     assertThat(staysOnEventLoop(RangeServiceGrpc.getCollectTopKMethod())).isFalse();
   }
 
