@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -16,10 +17,12 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.client.recording.MetricCatalog;
 import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.RecordingSettings;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.thread.DaemonThreads;
 import org.tallyring.proto.thread.TimerThread;
@@ -90,6 +93,18 @@ final class ClientRuntime implements AutoCloseable {
     } catch (IllegalStateException exiting) {
       // A client that is created by a shutdown hook must be closed by it.
     }
+  }
+
+  /**
+   * Connects in the background. The builder must not use the loop's types itself, because the JVM
+   * would load them before {@link RequiredLibraries} can report a missing library.
+   */
+  static ClientRuntime overNetwork(ClientSettings settings) {
+    Credentials credentials = settings.credentials();
+    NetworkLoop loop = NetworkLoop.start("tallyring-client");
+    ClientSettings.scheduleReload(credentials, loop);
+    return new ClientRuntime(
+        settings, ShardChannels.on(loop, credentials), loop, new SecureRandom());
   }
 
   private static TallyringException stoppedBy(Throwable failure) {

@@ -2,7 +2,6 @@ package org.tallyring.client;
 
 import java.math.BigDecimal;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -12,10 +11,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.client.recording.CountedOutcome;
 import org.tallyring.client.recording.Recorder;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.ErrorReason;
@@ -552,10 +549,7 @@ public final class TallyringClient implements AutoCloseable {
     public TallyringClient build() {
       RequiredLibraries.check();
       settings.requireServers();
-      Credentials credentials = settings.credentials();
-      NetworkLoop loop = NetworkLoop.start("tallyring-client");
-      ClientSettings.scheduleReload(credentials, loop);
-      return build(ShardChannels.on(loop, credentials), loop, new SecureRandom());
+      return new TallyringClient(ClientRuntime.overNetwork(settings));
     }
 
     /** Builds a client with the given transport, clock and random source. */
