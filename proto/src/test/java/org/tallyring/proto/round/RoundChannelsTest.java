@@ -1,5 +1,6 @@
 package org.tallyring.proto.round;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -137,7 +138,7 @@ final class RoundChannelsTest {
   }
 
   private static long countOf(ListenableFuture<GetCountsResponse> read) throws ExecutionException {
-    return Futures.getDone(read).getCounts(0).getCount();
+    return requireNonNull(Futures.getDone(read)).getCounts(0).getCount();
   }
 
   private static Throwable failureOf(ListenableFuture<?> read) {
