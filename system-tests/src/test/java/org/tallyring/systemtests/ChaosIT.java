@@ -2,7 +2,6 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -46,9 +45,6 @@ final class ChaosIT {
   private static final String NAMESPACE = "shop";
   private static final int PER_SECOND = 1_000;
 
-  /** Allows for the longer failure timeouts of nodes that have just started. */
-  private static final Duration GAP_MARGIN = Duration.ofSeconds(15);
-
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
@@ -64,7 +60,6 @@ final class ChaosIT {
         RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
-      run.gapMargins(GAP_MARGIN, GAP_MARGIN);
       run.inject(Fault.KILL_CONTROLLER);
       assertThat(cluster.shards())
           .anySatisfy(
