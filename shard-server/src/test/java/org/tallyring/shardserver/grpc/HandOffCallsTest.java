@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,8 @@ final class HandOffCallsTest {
         .isEqualTo(2);
     assertThat(cluster.connection(ShardCluster.FIRST).view().ranges().get(0).getOwner())
         .isEqualTo(ShardCluster.SECOND);
-    assertThat(owner().handOffRange(request(0, 1, ShardCluster.SECOND)).hasIncrements()).isFalse();
+    // The previous owner drops the result of its hand-off only after it has responded.
+    await().until(() -> !owner().handOffRange(request(0, 1, ShardCluster.SECOND)).hasIncrements());
   }
 
   @Test
