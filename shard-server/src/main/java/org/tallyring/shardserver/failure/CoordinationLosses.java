@@ -14,10 +14,10 @@ import org.tallyring.proto.internal.v1.Member;
 final class CoordinationLosses {
 
   /** Longer than a move to another ZooKeeper server. */
-  static final int CHECKS_UNTIL_LOST = 12;
+  private static final int CHECKS_UNTIL_LOST = 12;
 
   /** After an outage of ZooKeeper itself, the shards reconnect seconds apart. */
-  static final int CHECKS_UNTIL_STEADY = 40;
+  private static final int CHECKS_UNTIL_STEADY = 40;
 
   /** The checks since each peer has reported its loss, by incarnation. */
   private final Map<Long, Integer> checks = new HashMap<>();

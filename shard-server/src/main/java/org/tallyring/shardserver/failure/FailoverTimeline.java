@@ -62,14 +62,16 @@ final class FailoverTimeline {
     reach(Step.DISCONNECTED, !connected, now);
     reach(Step.RECONNECTED, connected && reachedMillis.containsKey(Step.DISCONNECTED), now);
     reach(Step.FAILED, !live, now);
-    reach(Step.PLANNED, !view.assignment().value().getOwnersList().contains(shard), now);
+    boolean assigned = view.assignment().value().getOwnersList().contains(shard);
+    reach(Step.PLANNED, !assigned, now);
     if (view.rangesOwnedOrAssigned(shard) == 0
         && view.ranges().stream().allMatch(RangeRecord::getServing)) {
       reach(Step.SERVED, true, now);
       failing = null;
       return Optional.of(describe(shard));
     }
-    if (live && !votes.containsKey(shard) && !reachedMillis.containsKey(Step.PLANNED)) {
+    // It has kept its ranges, or got some back before the failover ended.
+    if (live && assigned && !votes.containsKey(shard)) {
       failing = null;
     }
     return Optional.empty();
