@@ -393,8 +393,9 @@ public final class TopologyFeed implements AutoCloseable {
     listeners.forEach(listener -> listener.accept(topology));
     if (previous != null) {
       for (String address : topology.failedSince(previous)) {
-        // A shard that reports its own departure is responsive, and may be the only known server.
-        if (!address.equals(from.address)) {
+        // A shard that reports its own departure is responsive, but the calls that it relays may
+        // wait on a broken link. It is kept only as the last known server.
+        if (!address.equals(from.address) || !topology.addresses().isEmpty()) {
           if (seeds.contains(address)) {
             departedSeeds.add(address);
           }

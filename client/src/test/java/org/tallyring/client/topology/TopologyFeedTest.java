@@ -141,6 +141,16 @@ final class TopologyFeedTest {
   }
 
   @Test
+  void failsTheCallsToAShardThatReportsItsOwnDeparture() {
+    CompletableFuture<Status.Code> call = callTo(0);
+
+    cluster.publish(0, cluster.message().toBuilder().removeShards(0).build());
+    loop.runAll();
+
+    assertThat(call).isCompletedWithValue(Status.Code.UNAVAILABLE);
+  }
+
+  @Test
   void aDrainedShardCompletesItsCalls() {
     CompletableFuture<Status.Code> call = callTo(2);
     cluster.moveSilently(2, 1);
