@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.transport;
 
+import io.netty.handler.ssl.OpenSsl;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,7 +37,8 @@ public final class BookieTls {
       Path certificate, Path key, Path authorities, boolean allowPlaintext) {
     Map<String, Object> set = new HashMap<>();
     set.put("tlsProviderFactoryClass", BookieTlsFactory.class.getName());
-    set.put("tlsProvider", "JDK");
+    // The JDK's ciphers and handshakes are slow until they are compiled, as after a restart.
+    set.put("tlsProvider", OpenSsl.isAvailable() ? "OpenSSL" : "JDK");
     set.put("tlsClientAuthentication", true);
     set.put("tlsHostnameVerificationEnabled", true);
     set.put("tlsCertFilesRefreshDurationSeconds", RELOAD_SECONDS);
