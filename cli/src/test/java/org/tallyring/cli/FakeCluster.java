@@ -826,7 +826,7 @@ final class FakeCluster implements AutoCloseable {
     @Override
     public void removeBookie(
         RemoveBookieRequest request, StreamObserver<RemoveBookieResponse> observer) {
-      placementCalls.add("remove " + request.getBookieId());
+      placementCalls.add((request.getReplace() ? "replace " : "remove ") + request.getBookieId());
       respond(observer, RemoveBookieResponse.newBuilder().setLedgersLeft(ledgersToCopy).build());
       ledgersToCopy = Math.max(0, ledgersToCopy - 1);
     }

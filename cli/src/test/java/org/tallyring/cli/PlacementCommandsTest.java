@@ -97,6 +97,19 @@ final class PlacementCommandsTest {
   }
 
   @Test
+  void aDiskIsReplacedOnlyOnceOtherBookiesHaveItsEntries() {
+    cluster.ledgersToCopy = 1_000;
+    Shell.Outcome early = run("bookie", "replace", "bookie-2", "--timeout", "1ms");
+    assertThat(early.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(early.err()).contains("cannot replace bookie-2", "Start the bookies");
+
+    cluster.ledgersToCopy = 0;
+    assertThat(run("bookie", "replace", "bookie-2").out())
+        .contains("start bookie-2 on an empty disk");
+    assertThat(cluster.placementCalls()).containsOnly("replace bookie-2");
+  }
+
+  @Test
   void bookieRemovalWithNoWaitReportsTheRemainingLedgers() {
     cluster.ledgersToCopy = 2;
     assertThat(run("bookie", "remove", "bookie-2", "--no-wait").out())

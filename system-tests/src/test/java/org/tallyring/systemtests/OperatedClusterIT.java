@@ -257,10 +257,9 @@ final class OperatedClusterIT {
   private static void replaceFirstNode() throws IOException {
     cluster.node(1).kill9();
     MoreFiles.deleteRecursively(cluster.host(1));
-    awaitProblem("node-1: stopped", "NODE_DOWN", "If its disk is lost, run `tally node remove`");
+    awaitProblem("node-1: stopped", "NODE_DOWN", "If its disk is lost, run `tally bookie replace`");
 
-    assertThat(run("node", "remove", cluster.directory().resolve("node-1.conf").toString()))
-        .contains("node-1 is removed", "ZooKeeper lacks a voter");
+    assertThat(run("bookie", "replace", "node-1")).contains("start node-1 on an empty disk");
     cluster.startNodes(1);
   }
 

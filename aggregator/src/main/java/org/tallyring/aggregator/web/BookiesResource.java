@@ -87,11 +87,14 @@ record BookiesResource(ForwardedAdminService admin) {
   @PermissionOf("AdminService/RemoveBookie")
   public CompletableFuture<HttpResponse> remove(
       ServiceRequestContext context, @Param("bookie") String bookie) {
-    Parameters parameters = new Parameters(context, List.of());
+    Parameters parameters = new Parameters(context, List.of("replace"));
     return admin
         .call(
             AdminServiceGrpc.getRemoveBookieMethod(),
-            RemoveBookieRequest.newBuilder().setBookieId(bookie).build())
+            RemoveBookieRequest.newBuilder()
+                .setBookieId(bookie)
+                .setReplace(parameters.flag("replace"))
+                .build())
         .thenApply(
             response ->
                 parameters

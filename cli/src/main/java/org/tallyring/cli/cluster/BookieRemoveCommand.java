@@ -19,8 +19,7 @@ import picocli.CommandLine.Parameters;
     name = "remove",
     description = {
       "Decommissions a bookie that is permanently gone, once its ledgers are re-replicated.",
-      "Re-replication starts at once. After the removal, a"
-          + " bookie with an empty disk can reuse the id."
+      "Re-replication starts at once. For a bookie that returns with a new disk, use `tally bookie replace`."
     },
     footer = {
       "",

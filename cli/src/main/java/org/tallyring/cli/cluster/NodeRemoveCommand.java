@@ -66,13 +66,12 @@ public final class NodeRemoveCommand implements Callable<Integer> {
             "%s is not in the cluster at %s: it is removed already, has never started, or belongs to another cluster. Check --server"
                 .formatted(node.id(), server.address()));
       }
-      long remaining = writableOthers(bookies, node);
       if (replication.isRunning(node.bookieId())) {
         int replicas =
             connection
                 .admin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()))
                 .getReplicas();
-        requireRemovable(node, remaining, Math.max(MIN_REMAINING, replicas));
+        requireRemovable(node, writableOthers(bookies, node), Math.max(MIN_REMAINING, replicas));
         // The node may hold the only replica of a ledger.
         replication.awaitReplicas();
         DrainShardRequest drain = DrainShardRequest.newBuilder().setShardId(node.shardId()).build();
@@ -81,9 +80,6 @@ public final class NodeRemoveCommand implements Callable<Integer> {
         console.note(
             node.id() + " is drained. Stop it now, and keep its disk until this command ends");
         replication.awaitStop(node.bookieId());
-      } else if (remaining < MIN_REMAINING) {
-        console.note(
-            "if the cluster has ever had four nodes, add one now: its data needs three for its replicas");
       }
       replication.awaitRemoval(node.bookieId());
     }

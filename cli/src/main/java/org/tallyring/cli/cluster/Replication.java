@@ -81,7 +81,12 @@ final class Replication {
    * Decommissions a stopped bookie unless ledgers need re-replication, and returns their number.
    */
   int tryRemoval(String bookie) {
-    RemoveBookieRequest request = RemoveBookieRequest.newBuilder().setBookieId(bookie).build();
+    return tryRemoval(bookie, false);
+  }
+
+  private int tryRemoval(String bookie, boolean replace) {
+    RemoveBookieRequest request =
+        RemoveBookieRequest.newBuilder().setBookieId(bookie).setReplace(replace).build();
     return connection.admin(stub -> stub.removeBookie(request)).getLedgersLeft();
   }
 
@@ -92,6 +97,9 @@ final class Replication {
       return 0;
     }
     console.note(bookie + ": waiting for " + initial + " ledgers to be re-replicated");
+    console.note(
+        "that needs a bookie for each replica. If %s only needs a new disk, run `tally bookie replace %s` instead"
+            .formatted(bookie, bookie));
     try (TaskProgress progress =
         TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
       for (int left = initial; left > 0; left = tryRemoval(bookie)) {
@@ -103,6 +111,20 @@ final class Replication {
       }
     }
     return initial;
+  }
+
+  /** Lets a stopped bookie start on an empty disk, once other bookies have all its entries. */
+  void awaitReplacement(String bookie) {
+    if (isRunning(bookie)) {
+      console.note("waiting until " + bookie + " has stopped, and its session has expired");
+      awaitStop(bookie);
+    }
+    for (int left = tryRemoval(bookie, true); left > 0; left = tryRemoval(bookie, true)) {
+      pause(
+          POLL_NANOS,
+          "cannot replace %s: the running bookies may lack entries of %d ledgers. Start the bookies that `tally bookies` shows as GONE, and wait until none reports a problem"
+              .formatted(bookie, left));
+    }
   }
 
   private <T> T poll(Function<AdminServiceBlockingStub, T> rpc) {

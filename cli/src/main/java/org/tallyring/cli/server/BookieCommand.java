@@ -3,6 +3,7 @@ package org.tallyring.cli.server;
 import java.util.concurrent.Callable;
 import org.tallyring.cli.cluster.BookieAcceptLossCommand;
 import org.tallyring.cli.cluster.BookieRemoveCommand;
+import org.tallyring.cli.cluster.BookieReplaceCommand;
 import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.failure.ExitCode;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "bookie",
     description = "Runs a bookie, which stores the journals, until Ctrl-C.",
-    synopsisSubcommandLabel = "[remove | accept-loss]",
+    synopsisSubcommandLabel = "[remove | replace | accept-loss]",
     footer = {
       "",
       "Examples:",
@@ -33,6 +34,7 @@ public final class BookieCommand implements Callable<Integer> {
   public static CommandLine commandLine(Roles roles, Console console) {
     return new CommandLine(new BookieCommand(roles))
         .addSubcommand(new BookieRemoveCommand(console))
+        .addSubcommand(new BookieReplaceCommand(console))
         .addSubcommand(new BookieAcceptLossCommand(console));
   }
 

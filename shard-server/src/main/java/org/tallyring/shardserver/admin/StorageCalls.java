@@ -58,7 +58,7 @@ public final class StorageCalls {
   }
 
   public CompletableFuture<RemoveBookieResponse> removeBookie(RemoveBookieRequest request) {
-    return Calls.mapStoreFailure(bookies.remove(request.getBookieId()))
+    return Calls.mapStoreFailure(bookies.remove(request.getBookieId(), request.getReplace()))
         .thenApply(left -> RemoveBookieResponse.newBuilder().setLedgersLeft(left).build());
   }
 

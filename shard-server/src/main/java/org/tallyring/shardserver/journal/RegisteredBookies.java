@@ -27,7 +27,7 @@ public interface RegisteredBookies {
         }
 
         @Override
-        public CompletableFuture<Integer> remove(String id) {
+        public CompletableFuture<Integer> remove(String id, boolean replace) {
           return CompletableFuture.failedFuture(unknown(id, List.of()));
         }
 
@@ -59,8 +59,10 @@ public interface RegisteredBookies {
    *
    * <p>Fails with BOOKIE_NOT_FOUND if it is not registered, and with BOOKIE_IS_LIVE if it is
    * running.
+   *
+   * @param replace whether an empty disk under this id will copy the data instead
    */
-  CompletableFuture<Integer> remove(String id);
+  CompletableFuture<Integer> remove(String id, boolean replace);
 
   /**
    * Lets a bookie continue without the entries that it cannot repair. Completes with the problem

@@ -21,7 +21,7 @@ public enum Problem {
       "Fix the other problems first. Without any, wait for the failover, or read the logs of these shards"),
   NODE_DOWN(
       Severity.WARNING,
-      "Start it. If its disk is lost, run `tally node remove`, or `tally bookie remove` for a separate bookie"),
+      "Start it. If its disk is lost, run `tally bookie replace` with its id first. If it is gone for good, run `tally bookie remove`"),
   LINK_BROKEN(
       Severity.WARNING,
       "Check the network between them: firewalls, packet loss and the MTU. Ranges return automatically"),

@@ -40,8 +40,8 @@ final class ReplicaMonitorTest {
     }
 
     @Override
-    public CompletableFuture<Integer> remove(String id) {
-      return NONE.remove(id);
+    public CompletableFuture<Integer> remove(String id, boolean replace) {
+      return NONE.remove(id, replace);
     }
 
     @Override

@@ -206,6 +206,9 @@ public enum Fault {
   STALE_DISK(4, stage -> stage.rollBackDisk(stage::kill)),
   /** The same after all processes were killed. */
   KILL_CLUSTER_AND_STALE_DISK(2, stage -> stage.rollBackDisk(bookie -> stage.killCluster())),
+  /** Kills a bookie or node, deletes its data, and replaces its disk as an operator would. */
+  LOSE_DISK(4, Stage::replaceDisk),
+
   /** Kills a bookie or node, and truncates its files. */
   CUT_OFF_FILE(3, stage -> stage.damageDisk(MachineDisk::cutOff)),
   /** Kills a bookie or node, and flips a byte of its data. */
@@ -325,6 +328,7 @@ public enum Fault {
           CUT_SHARD_FROM_PEERS,
           CUT_SHARDS_ONE_WAY,
           STALE_DISK,
+          LOSE_DISK,
           CUT_OFF_FILE,
           FLIP_BYTE,
           ROLLING_RESTART,

@@ -14,6 +14,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ClusterLinks;
 import org.tallyring.systemtests.cluster.MachineDisk;
@@ -279,14 +280,18 @@ final class Stage {
   }
 
   private void awaitEviction(List<String> victims) {
-    // A node takes its aggregator with it.
-    ClusterApi survivor =
-        cluster.aggregators().get(cluster.isOfNodes() && victims.contains("shard-1") ? 1 : 0);
+    ClusterApi survivor = survivorOf(victims);
     await("ranges of " + victims + " to be served by others")
         .pollInterval(Duration.ofMillis(100))
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> servesWithout(victims, survivor.topology()));
+  }
+
+  /** A node takes its aggregator with it. */
+  private ClusterApi survivorOf(List<String> victims) {
+    boolean first = victims.contains("shard-1") || victims.contains("bookie-1");
+    return cluster.aggregators().get(cluster.isOfNodes() && first ? 1 : 0);
   }
 
   private static boolean servesWithout(List<String> victims, Topology topology) {
@@ -335,6 +340,21 @@ final class Stage {
     hold(randomDuration(Duration.ofMillis(500), Duration.ofSeconds(6)));
     crash.accept(bookie);
     disk.rollBack(copy);
+  }
+
+  void replaceDisk() {
+    cluster.awaitRepairs();
+    String bookie = anyBookie();
+    kill(bookie);
+    new MachineDisk(cluster, bookie).erase();
+    ClusterApi survivor = survivorOf(List.of(bookie));
+    RemoveBookieRequest request =
+        RemoveBookieRequest.newBuilder().setBookieId(bookie).setReplace(true).build();
+    // It is rejected until the bookie's session has expired.
+    await("the replacement of " + bookie)
+        .atMost(TIMEOUT)
+        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .until(() -> survivor.admin().removeBookie(request).getLedgersLeft() == 0);
   }
 
   void damageDisk(BiConsumer<MachineDisk, Random> damage) {

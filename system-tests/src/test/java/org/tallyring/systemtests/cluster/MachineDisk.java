@@ -58,6 +58,17 @@ public final class MachineDisk {
     }
   }
 
+  /** Deletes the data of the ended process. */
+  public void erase() {
+    try {
+      for (Path directory : directories) {
+        FileUtils.deleteDirectory(directory.toFile());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Truncates the newest journal and entry log of the ended bookie, after their headers. */
   public void cutOff(Random random) {
     damage(".txn", random, RandomAccessFile::setLength);

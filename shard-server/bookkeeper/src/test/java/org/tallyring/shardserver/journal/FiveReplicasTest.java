@@ -73,7 +73,7 @@ final class FiveReplicasTest {
     assertThat(journals.bookies().countReplicas().getMargin().getBookies()).isZero();
 
     for (String id : List.of("a", "b")) {
-      await().until(() -> get(journals.bookies().remove(id)) == 0);
+      await().until(() -> get(journals.bookies().remove(id, false)) == 0);
       MoreFiles.deleteRecursively(directory.resolve(id));
     }
     start("a", "b");

@@ -19,6 +19,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
+import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.testkit.Tier;
 
@@ -48,6 +49,51 @@ final class RegisteredBookiesTest {
     assertThat(counted.getByRangeMap().values()).hasSize(6).containsOnly(2);
   }
 
+  /**
+   * Two replicas on two bookies have no spare, like three on a cluster that once had four nodes.
+   */
+  @Test
+  void aLostDiskIsReplacedWithoutASpareButNotWhileItsPeerIsDown() throws Exception {
+    InMemoryRangeStore store = new InMemoryRangeStore();
+    try (LocalBookies cluster = new LocalBookies(directory)) {
+      JournalBookie lost = cluster.startBookie("lost");
+      JournalBookie peer = cluster.startBookie("peer");
+      try (BookKeeperJournals journals = BookKeeperJournals.connect(cluster.settings(), store)) {
+        RegisteredBookies bookies = journals.bookies();
+        for (int range = 0; range < 6; range++) {
+          RangeJournal journal =
+              get(journals.open(range, "shard-1", new RecordingReplay(), Runnable::run));
+          ENTRIES.forEach(entry -> append(journal, entry));
+          get(journal.close());
+        }
+        lost.close();
+        peer.close();
+        MoreFiles.deleteRecursively(
+            directory.resolve("lost"), RecursiveDeleteOption.ALLOW_INSECURE);
+        await().until(() -> states(bookies).equals(List.of("lost GONE", "peer GONE")));
+        assertThat(get(bookies.remove("lost", true))).isPositive();
+        assertThatThrownBy(() -> cluster.startBookie("lost"))
+            .hasMessageContaining("tally bookie replace lost");
+
+        peer = cluster.startBookie("peer");
+        await().until(() -> states(bookies).contains("peer WRITABLE"));
+        assertThat(get(bookies.remove("lost", false))).isPositive();
+        assertThat(get(bookies.remove("lost", true))).isZero();
+        cluster.startBookie("lost");
+        await().untilAsserted(() -> assertFullyReplicated(bookies));
+
+        peer.close();
+        cluster.startBookie("spare");
+        await().until(() -> states(bookies).contains("spare WRITABLE"));
+        for (int range = 0; range < 6; range++) {
+          RecordingReplay replay = new RecordingReplay();
+          get(journals.open(range, "shard-1", replay, Runnable::run));
+          assertThat(replay.state).as("range %d", range).isEqualTo(ENTRIES);
+        }
+      }
+    }
+  }
+
   @Test
   void lostBookieStaysRegisteredUntilReplicatedAndRemoved() throws Exception {
     InMemoryRangeStore store = new InMemoryRangeStore();
@@ -71,9 +117,10 @@ final class RegisteredBookiesTest {
                   assertThat(bookie.getAddress()).matches("127.0.0.1:[0-9]+");
                 });
         assertRefused(
-            ErrorReason.ERROR_REASON_BOOKIE_IS_LIVE, () -> get(bookies.remove("bookie-2")));
+            ErrorReason.ERROR_REASON_BOOKIE_IS_LIVE, () -> get(bookies.remove("bookie-2", false)));
         assertRefused(
-            ErrorReason.ERROR_REASON_BOOKIE_NOT_FOUND, () -> get(bookies.remove("bookie-9")));
+            ErrorReason.ERROR_REASON_BOOKIE_NOT_FOUND,
+            () -> get(bookies.remove("bookie-9", false)));
 
         assertFullyReplicated(bookies);
 
@@ -87,8 +134,8 @@ final class RegisteredBookiesTest {
                         .containsExactly(
                             "bookie-1 WRITABLE", "bookie-2 GONE", "bookie-3 WRITABLE"));
         assertThat(bookies.countReplicas().getUnderReplicatedLedgers()).isPositive();
-        assertThat(get(bookies.remove("bookie-2"))).isPositive();
-        await().until(() -> get(bookies.remove("bookie-2")) == 0);
+        assertThat(get(bookies.remove("bookie-2", false))).isPositive();
+        await().until(() -> get(bookies.remove("bookie-2", false)) == 0);
         assertThat(states(bookies)).containsExactly("bookie-1 WRITABLE", "bookie-3 WRITABLE");
         assertFullyReplicated(bookies);
 

@@ -104,7 +104,7 @@ final class BookieDirectory {
             "%s has no data of bookie %s, which is registered in the cluster. "
                     .formatted(missing.get(0).getParent(), id)
                 + "Check that the disk is mounted and the path is correct. If"
-                + " the data is lost, run `tally bookie remove "
+                + " the data is lost, run `tally bookie replace "
                 + id
                 + "`, then start the bookie again");
       }

@@ -289,7 +289,7 @@ final class BookKeeperBookies implements RegisteredBookies {
   }
 
   @Override
-  public CompletableFuture<Integer> remove(String id) {
+  public CompletableFuture<Integer> remove(String id, boolean replace) {
     BookieId bookie;
     try {
       bookie = BookieId.parse(id);
@@ -307,7 +307,12 @@ final class BookKeeperBookies implements RegisteredBookies {
                     .thenApplyAsync(
                         stored ->
                             removal.attempt(
-                                bookie, stored, intact(ids), ids.writable(), findings(bookie))));
+                                bookie,
+                                replace,
+                                stored,
+                                intact(ids),
+                                ids.writable(),
+                                findings(bookie))));
   }
 
   private static CompletableFuture<BookieId> requireGone(BookieId bookie, Ids ids) {

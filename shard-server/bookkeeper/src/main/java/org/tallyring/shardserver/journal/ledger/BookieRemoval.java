@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.apache.bookkeeper.bookie.BookieException;
 import org.apache.bookkeeper.bookie.BookieException.CookieNotFoundException;
 import org.apache.bookkeeper.client.BKException;
@@ -34,9 +35,9 @@ import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 /**
  * Decommissions a stopped bookie once no ledger depends on it. Thread-safe.
  *
- * <p>Normally that is when auto-recovery has copied its ledgers to spares. Five replicas on five
- * bookies have no spare, so such ledgers continue to list the bookie. A new disk under its id then
- * counts as damaged, and copies the entries from its peers.
+ * <p>Normally that is when auto-recovery has copied its ledgers to spares. If the operator replaces
+ * its disk, or five replicas on five bookies have no spare, the ledgers continue to list the
+ * bookie. A new disk under its id then counts as damaged, and copies the entries from its peers.
  */
 final class BookieRemoval {
 
@@ -80,20 +81,24 @@ final class BookieRemoval {
   /**
    * Removes a bookie, or advances the re-replication of its ledgers. Blocks.
    *
+   * @param replace whether its disk is lost, and an empty one will follow
    * @param intact the running bookies that report no problem
    * @return the number of ledgers that still depend on the bookie
    */
   int attempt(
       BookieId bookie,
+      boolean replace,
       List<LedgerMetadata> stored,
       Set<BookieId> intact,
       Set<BookieId> writable,
       ReplicaFindings findings) {
     int left = 0;
     for (LedgerMetadata ledger : stored) {
-      if (!awaitsNewDisk(ledger, bookie, intact, writable)) {
+      if (!isCompleteWithout(ledger, bookie, intact)
+          || !(replace || awaitsNewDisk(ledger, bookie, intact, writable))) {
         left++;
-      } else if (!ledger.isClosed()) {
+      } else if (!ledger.isClosed()
+          && ledger.getAllEnsembles().lastEntry().getValue().contains(bookie)) {
         // An empty disk must not help to find the end, and auto-recovery cannot without a spare.
         var unused =
             new Ledgers(client, settings.cluster())
@@ -114,21 +119,27 @@ final class BookieRemoval {
     return 0;
   }
 
-  /**
-   * Whether too few spares exist to repair a ledger, but the other bookies have all its entries.
-   */
-  static boolean awaitsNewDisk(
+  /** Whether the intact bookies have every acknowledged entry that the bookie had. */
+  private static boolean isCompleteWithout(
+      LedgerMetadata ledger, BookieId bookie, Set<BookieId> intact) {
+    return ensemblesWith(ledger, bookie)
+        .allMatch(each -> outside(each, intact) < ledger.getAckQuorumSize());
+  }
+
+  /** Whether too few spares exist to repair a ledger that can do without the bookie's disk. */
+  private static boolean awaitsNewDisk(
       LedgerMetadata ledger, BookieId bookie, Set<BookieId> intact, Set<BookieId> writable) {
-    // With a smaller ack quorum, the removal could leave a single replica of an entry.
-    if (ledger.getAckQuorumSize() < ReplicaSetting.acks(ReplicaSetting.RAISED)) {
-      return false;
-    }
-    List<? extends List<BookieId>> affected =
-        ReplicaPlan.fragments(ledger).values().stream()
-            .filter(ensemble -> ensemble.contains(bookie))
-            .toList();
-    return affected.stream().allMatch(each -> outside(each, intact) < ledger.getAckQuorumSize())
-        && affected.stream().anyMatch(each -> outside(writable, each) < outside(each, intact));
+    // With a smaller ack quorum, discarding an intact disk could leave a single replica of an
+    // entry.
+    return ledger.getAckQuorumSize() >= ReplicaSetting.acks(ReplicaSetting.RAISED)
+        && ensemblesWith(ledger, bookie)
+            .anyMatch(each -> outside(writable, each) < outside(each, intact));
+  }
+
+  private static Stream<? extends List<BookieId>> ensemblesWith(
+      LedgerMetadata ledger, BookieId bookie) {
+    return ReplicaPlan.fragments(ledger).values().stream()
+        .filter(ensemble -> ensemble.contains(bookie));
   }
 
   private static long outside(Collection<BookieId> bookies, Collection<BookieId> others) {
@@ -189,7 +200,7 @@ final class BookieRemoval {
         throw live(bookie);
       }
       manager.removeCookie(bookie, manager.readCookie(bookie).getVersion());
-      log.info("Bookie {} was removed: its ledgers are replicated on other bookies", bookie);
+      log.info("Bookie {} was removed: other bookies have its entries", bookie);
       return true;
     } catch (CookieNotFoundException removedByOthers) {
       return true;

@@ -1,0 +1,68 @@
+package org.tallyring.cli.cluster;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.tallyring.cli.config.DurationOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerAddressOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "replace",
+    description = {
+      "Lets a node or bookie that has lost its disk start on an empty one.",
+      "It then copies its data from the other bookies, so it needs no spare. Its old disk cannot be used again."
+    },
+    footer = {"", "Examples:", "  tally bookie replace node-2", "TSV columns: bookie."})
+public final class BookieReplaceCommand implements Callable<Integer> {
+
+  private final Console console;
+
+  @Mixin private ServerAddressOption server = new ServerAddressOption();
+
+  @Mixin private OutputOption output = new OutputOption();
+
+  @Parameters(
+      paramLabel = "BOOKIE",
+      description = "The node or bookie that `tally bookies` shows as GONE.")
+  private String bookie = "";
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      defaultValue = "1m",
+      description =
+          "The time to wait until the running bookies have all its entries. Default: ${DEFAULT-VALUE}.")
+  private String timeout = "";
+
+  public BookieReplaceCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    Duration limit = DurationOption.parse("--timeout", timeout);
+    try (ServerConnection connection = server.connection()) {
+      new Replication(console, connection, limit).awaitReplacement(bookie);
+    }
+    if (output.format() == OutputFormat.TABLE) {
+      console.println(
+          "start "
+              + bookie
+              + " on an empty disk, and wait for its data with `tally bookies --wait 1h`");
+    } else {
+      Listing listing = new Listing("replacements", "bookie");
+      listing.add(bookie);
+      listing.print(output.format(), console.out());
+    }
+    return ExitCode.DONE;
+  }
+}
