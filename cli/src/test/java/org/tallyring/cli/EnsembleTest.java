@@ -70,11 +70,24 @@ final class EnsembleTest {
 
       servers.get(0).followLinks(Map.of(2, true, 3, false));
       servers.get(1).followLinks(Map.of(1, true, 3, false));
-      awaitModes(ports, "follower", "leader", "follower");
+      // Which of the two wins depends on the epochs that they have seen.
+      int leader =
+          Awaitility.await()
+              .until(
+                  () -> ports.stream().limit(3).map(EnsembleTest::mode).toList(),
+                  modes ->
+                      modes.get(2).equals("follower")
+                          && modes.contains("leader")
+                          && !modes.contains(""))
+              .indexOf("leader");
 
-      // The first server still believes that it can do without the third.
-      servers.get(1).close();
-      awaitModes(ports, "follower", "", "leader");
+      // The other server still believes that it can do without the third.
+      servers.get(leader).close();
+      Awaitility.await()
+          .untilAsserted(
+              () ->
+                  assertThat(List.of(mode(ports.get(1 - leader)), mode(ports.get(2))))
+                      .containsExactlyInAnyOrder("follower", "leader"));
     } finally {
       servers.forEach(EnsembleZooKeeper::close);
     }

@@ -25,6 +25,7 @@ import org.apache.zookeeper.server.quorum.Election;
 import org.apache.zookeeper.server.quorum.FastLeaderElection;
 import org.apache.zookeeper.server.quorum.Follower;
 import org.apache.zookeeper.server.quorum.FollowerZooKeeperServer;
+import org.apache.zookeeper.server.quorum.Leader;
 import org.apache.zookeeper.server.quorum.LeavingFollower;
 import org.apache.zookeeper.server.quorum.MultipleAddresses;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
@@ -77,6 +78,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
 
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
   private static final int INIT_LIMIT_MILLIS = 10_000;
+
+  /** How long a new leader without a quorum ignores that another server looks for a leader. */
+  private static final int ABANDONED_LEADER_MILLIS = 3_000;
 
   /** The file in which ZooKeeper expects the server id. */
   private static final String ID_FILE = "myid";
@@ -137,7 +141,19 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       return (AvoidingElection) makeLEStrategy();
     }
 
-    private void leaveAvoidedLeader(Duration grace) {
+    private Duration grace() {
+      long now = System.nanoTime();
+      boolean starting = now - createdAt < TimeUnit.SECONDS.toNanos(START_SECONDS);
+      return starting || (inQuorum && now - warmAt < 0) ? BROKEN_LINK_GRACE : Duration.ZERO;
+    }
+
+    private void leaveAvoidedLeader() {
+      Duration grace = grace();
+      CompletableFuture.delayedExecutor(grace.toMillis(), TimeUnit.MILLISECONDS)
+          .execute(() -> leaveIfAvoidedFor(grace));
+    }
+
+    private void leaveIfAvoidedFor(Duration grace) {
       if (follower instanceof LeavingFollower following) {
         long leaderId = getCurrentVote().getId();
         if (election().avoids(leaderId, grace)) {
@@ -200,7 +216,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       inQuorum = state == ZabState.BROADCAST;
       if (state == ZabState.DISCOVERY) {
         // The link may have broken since the vote.
-        leaveAvoidedLeader(Duration.ZERO);
+        leaveAvoidedLeader();
       } else if (state == ZabState.BROADCAST) {
         log.info(
             "ZooKeeper's leader is voter {}, after {} ms without a quorum",
@@ -272,6 +288,8 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     // A server that starts an election late learns a better vote only when it is repeated. With the
     // default backoff, that took up to 10 s.
     System.setProperty(FastLeaderElection.MAX_NOTIFICATION_INTERVAL, "300");
+    // A new leader whose voters have begun another election would wait for the whole initLimit.
+    Leader.setMaxTimeToWaitForEpoch(ABANDONED_LEADER_MILLIS);
     for (ZooKeeperPeer peer : peers) {
       if (peer.id() == id) {
         requireFree(quorumHost, peer.quorumPort());
@@ -407,10 +425,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   public void followLinks(Map<Integer, Boolean> sound) {
     Peer running = requireNonNull(peer);
     running.election().followLinks(sound);
-    boolean warmingUp = inQuorum && System.nanoTime() - running.warmAt < 0;
-    Duration grace = warmingUp ? BROKEN_LINK_GRACE : Duration.ZERO;
-    CompletableFuture.delayedExecutor(grace.toMillis(), TimeUnit.MILLISECONDS)
-        .execute(() -> running.leaveAvoidedLeader(grace));
+    running.leaveAvoidedLeader();
   }
 
   /** Completes when the server first serves clients. */
