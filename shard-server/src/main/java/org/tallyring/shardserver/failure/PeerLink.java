@@ -133,13 +133,18 @@ final class PeerLink {
   }
 
   Optional<Kind> fault() {
-    if (stalled || suspectedChecks > LASTING_CHECKS) {
+    if (stalled || isSuspectedForLong()) {
       return Optional.of(Kind.KIND_LASTING);
     }
     if (unreliable) {
       return Optional.of(Kind.KIND_UNRELIABLE);
     }
     return isSuspected() ? Optional.of(Kind.KIND_SILENT) : Optional.empty();
+  }
+
+  /** Whether heartbeats or other calls get no response. */
+  boolean isBlocked() {
+    return stalled || isSuspected();
   }
 
   long respondedAt() {
@@ -152,6 +157,10 @@ final class PeerLink {
 
   boolean isSuspected() {
     return suspectedChecks > 0;
+  }
+
+  boolean isSuspectedForLong() {
+    return suspectedChecks > LASTING_CHECKS;
   }
 
   boolean isLate() {

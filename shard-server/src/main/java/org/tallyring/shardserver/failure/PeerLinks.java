@@ -131,7 +131,7 @@ final class PeerLinks {
   List<Long> votes(Set<String> unfit, Set<Long> uncoordinated, BooleanSupplier reachesBookies) {
     List<Long> next = new ArrayList<>();
     for (Member peer : monitored) {
-      if (link(peer).isSuspected()
+      if (isSilent(peer)
           || uncoordinated.contains(peer.getIncarnation())
           || (unfit.contains(peer.getId())
               && (votes.contains(peer.getIncarnation())
@@ -142,6 +142,16 @@ final class PeerLinks {
     }
     votes = List.copyOf(next);
     return votes;
+  }
+
+  /**
+   * The last two nodes need each other's voter and bookie. So a vote against the only peer takes
+   * effect when that peer resumes, and a mere pause would move all its ranges for nothing.
+   */
+  private boolean isSilent(Member peer) {
+    return peers.size() == 1 && peer.getVoterId() > 0
+        ? link(peer).isSuspectedForLong()
+        : link(peer).isSuspected();
   }
 
   /** The shards of the last votes by id, each with the time of its last response. */

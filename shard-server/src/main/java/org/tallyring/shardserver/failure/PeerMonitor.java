@@ -298,7 +298,8 @@ public final class PeerMonitor implements AutoCloseable {
       // A link without heartbeats does not show soon that its peer has died.
       boolean isKnown = monitored.contains(peer) || view.members().containsKey(peer.getId());
       if (peer.getVoterId() > 0 && !peer.getId().equals(shardId) && isKnown) {
-        sound.put(peer.getVoterId(), links.link(peer).fault().isEmpty());
+        // Late heartbeats may be overload, which an election would make worse.
+        sound.put(peer.getVoterId(), !links.link(peer).isBlocked());
       }
     }
     if (!sound.equals(voterLinks)) {
