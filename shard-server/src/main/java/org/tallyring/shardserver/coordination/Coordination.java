@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.coordination;
 
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -40,8 +41,17 @@ public interface Coordination extends AutoCloseable {
     return sessionState() == SessionState.CONNECTED;
   }
 
-  /** Checks whether each configured server is in a quorum. Needs no session, and never fails. */
-  CompletableFuture<Map<String, Boolean>> probeServers();
+  /**
+   * Checks whether each configured server is in a quorum. Needs no session, and never fails.
+   *
+   * @param serving the addresses of the servers that are known to be in one, and need no probe
+   */
+  CompletableFuture<Map<String, Boolean>> probeServers(Set<String> serving);
+
+  /** The addresses of the servers in this process that are in a quorum. */
+  default Set<String> servingLocally() {
+    return Set.of();
+  }
 
   /** The epochs of all ranges, as of one moment or later. */
   interface Epochs {

@@ -6,9 +6,11 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -30,6 +32,9 @@ import org.tallyring.shardserver.peer.PeerChannels;
 public final class StatusReports {
 
   private static final long TIMEOUT_SECONDS = 3;
+
+  /** How long nodes have to report their voters, which saves a TLS handshake for each probe. */
+  private static final long VOTER_REPORT_MILLIS = 400;
 
   /** The shard that collects. */
   public record Observer(
@@ -60,13 +65,20 @@ public final class StatusReports {
 
   public CompletableFuture<GetStatusResponse> read(GetStatusRequest request) {
     if (request.getLocalOnly()) {
-      return CompletableFuture.completedFuture(observer.localStatus.get());
+      return CompletableFuture.completedFuture(
+          observer.localStatus.get().toBuilder()
+              .addAllServingVoters(coordination.servingLocally())
+              .build());
     }
     ClusterView view = coordination.watch().view();
     CompletableFuture<Map<String, GetStatusResponse>> reports =
         Calls.toEach(
             view.members().keySet(), id -> query(Objects.requireNonNull(view.members().get(id))));
-    CompletableFuture<Map<String, Boolean>> zooKeeper = coordination.probeServers();
+    CompletableFuture<Map<String, Boolean>> zooKeeper =
+        reports
+            .thenApply(StatusReports::servingVoters)
+            .completeOnTimeout(Set.of(), VOTER_REPORT_MILLIS, TimeUnit.MILLISECONDS)
+            .thenCompose(coordination::probeServers);
     CompletableFuture<List<Bookie>> listed = listBookies();
     CompletableFuture<Map<String, DiskSpace>> disks = listed.thenCompose(bookies::disks);
     return CompletableFuture.allOf(reports, zooKeeper, disks)
@@ -84,6 +96,12 @@ public final class StatusReports {
                     zooKeeper.join(),
                     observer.probation.get()))
         .thenApply(seen -> SurvivalCheck.addTo(Diagnosis.of(observer.cluster, seen), seen));
+  }
+
+  private static Set<String> servingVoters(Map<String, GetStatusResponse> reports) {
+    return reports.values().stream()
+        .flatMap(report -> report.getServingVotersList().stream())
+        .collect(Collectors.toSet());
   }
 
   private boolean isConnected() {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
@@ -259,8 +260,8 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   }
 
   @Override
-  public CompletableFuture<Map<String, Boolean>> probeServers() {
-    return session.probeServers();
+  public CompletableFuture<Map<String, Boolean>> probeServers(Set<String> serving) {
+    return session.probeServers(serving);
   }
 
   @Override

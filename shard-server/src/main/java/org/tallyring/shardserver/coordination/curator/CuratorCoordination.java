@@ -2,6 +2,7 @@ package org.tallyring.shardserver.coordination.curator;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -183,8 +184,13 @@ public final class CuratorCoordination implements Coordination {
   }
 
   @Override
-  public CompletableFuture<Map<String, Boolean>> probeServers() {
-    return ServerProbe.checkAll(client.getZookeeperClient().getCurrentConnectionString());
+  public CompletableFuture<Map<String, Boolean>> probeServers(Set<String> serving) {
+    return ServerProbe.checkAll(client.getZookeeperClient().getCurrentConnectionString(), serving);
+  }
+
+  @Override
+  public Set<String> servingLocally() {
+    return ServerProbe.servingLocally();
   }
 
   @Override

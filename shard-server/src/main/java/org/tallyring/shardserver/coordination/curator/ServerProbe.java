@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.zookeeper.client.ConnectStringParser;
 
 /**
@@ -101,13 +103,26 @@ public final class ServerProbe {
     return result.copy();
   }
 
-  /** Whether each server of a connect string is serving, by address. */
-  static CompletableFuture<Map<String, Boolean>> checkAll(String connectString) {
+  /** The addresses of the servers in this process that are serving. */
+  static Set<String> servingLocally() {
+    return Maps.filterValues(LOCAL, status -> status.get().serves()).keySet().stream()
+        .map(HostAndPort::toString)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether each server of a connect string is serving, by address. Skips those known to be. */
+  static CompletableFuture<Map<String, Boolean>> checkAll(
+      String connectString, Set<String> serving) {
     Map<String, CompletableFuture<Status>> probes = new TreeMap<>();
     for (InetSocketAddress server : new ConnectStringParser(connectString).getServerAddresses()) {
+      String address = address(server).toString();
+      if (serving.contains(address)) {
+        probes.put(address, CompletableFuture.completedFuture(Status.SERVING));
+        continue;
+      }
       // The constructor resolves the name, which can block.
       probes.put(
-          address(server).toString(),
+          address,
           CompletableFuture.supplyAsync(
                   () -> new InetSocketAddress(server.getHostString(), server.getPort()), THREADS)
               .thenCompose(ServerProbe::check)

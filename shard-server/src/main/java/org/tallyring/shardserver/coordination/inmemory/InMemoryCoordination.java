@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -328,7 +329,7 @@ public final class InMemoryCoordination
   }
 
   @Override
-  public CompletableFuture<Map<String, Boolean>> probeServers() {
+  public CompletableFuture<Map<String, Boolean>> probeServers(Set<String> serving) {
     return CompletableFuture.completedFuture(Map.of());
   }
 
