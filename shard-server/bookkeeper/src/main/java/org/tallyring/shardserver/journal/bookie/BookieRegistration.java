@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -45,7 +46,17 @@ final class BookieRegistration extends ZKRegistrationManager {
     info.getEndpoints().forEach(endpoint -> endpoint.setHost(host));
     Map<String, String> properties = new HashMap<>(info.getProperties());
     properties.putAll(disk);
-    super.registerBookie(id, readOnly, new BookieServiceInfo(properties, info.getEndpoints()));
+    BookieServiceInfo advertised = new BookieServiceInfo(properties, info.getEndpoints());
+    try {
+      super.registerBookie(id, readOnly, advertised);
+    } catch (BookieException e) {
+      if (!(Throwables.getRootCause(e) instanceof KeeperException.NodeExistsException)) {
+        throw e;
+      }
+      // The client has retried a creation that succeeded before a disconnect. This call keeps that
+      // node, or waits until its session has expired.
+      super.registerBookie(id, readOnly, advertised);
+    }
     path = (readOnly ? bookieReadonlyRegistrationPath : bookieRegistrationPath) + "/" + id;
     // The disk may have changed meanwhile.
     update();
