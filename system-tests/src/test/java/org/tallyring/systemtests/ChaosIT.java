@@ -2,6 +2,7 @@ package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,9 @@ final class ChaosIT {
           Fault.WIPE_CACHES,
           Fault.CORRUPT_CACHES);
 
+  /** The longest write gap for a fault of one machine, on cores that three cold JVMs share. */
+  private static final Duration GAP_MARGIN = Duration.ofSeconds(15);
+
   private static final String NAMESPACE = "shop";
   private static final int PER_SECOND = 1_000;
 
@@ -60,6 +64,8 @@ final class ChaosIT {
         RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
+      run.gapMargins(GAP_MARGIN, GAP_MARGIN);
+      run.awaitWarm();
       run.inject(Fault.KILL_CONTROLLER);
       assertThat(cluster.shards())
           .anySatisfy(

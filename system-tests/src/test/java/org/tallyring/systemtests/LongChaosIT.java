@@ -93,6 +93,8 @@ final class LongChaosIT {
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
       run.gapMargins(GAP_MARGIN, RESTART_GAP_MARGIN);
+      run.aroundFullDisks(deciding::suspendDuring);
+      run.awaitWarm();
       long end = System.nanoTime() + duration.toNanos();
       BooleanSupplier continues =
           () -> (System.nanoTime() < end || !run.missing(faults).isEmpty()) && run.faults() < count;

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.Figures;
 
@@ -40,6 +41,10 @@ public final class ChaosRun implements AutoCloseable {
   /** A range without an acknowledgement for this long is unserved: normal waits are shorter. */
   private static final Duration UNSERVED_AFTER = Duration.ofMinutes(1);
 
+  private static final Duration WARM_GAP = Duration.ofSeconds(2);
+  private static final Duration WARM_PERIOD = Duration.ofSeconds(8);
+  private static final Duration WARM_UP_TIMEOUT = Duration.ofMinutes(4);
+
   private final ProcessCluster cluster;
   private final Workload load;
   private final SentJournal journal;
@@ -57,6 +62,7 @@ public final class ChaosRun implements AutoCloseable {
   private Duration gapMargin = Duration.ofMinutes(1);
 
   private Duration restartGapMargin = gapMargin;
+  private Consumer<Runnable> aroundFullDisks = Runnable::run;
 
   private final List<String> differences = new ArrayList<>();
 
@@ -112,6 +118,23 @@ public final class ChaosRun implements AutoCloseable {
     restartGapMargin = afterRestart;
   }
 
+  /** Sets what runs each fault that fills disks, for writers that must not be rejected. */
+  public void aroundFullDisks(Consumer<Runnable> runner) {
+    aroundFullDisks = runner;
+  }
+
+  /**
+   * Waits until no write has been slow for a while. Until then, a write gap would measure the JIT
+   * compilers of the new servers and of the test, and not the fault.
+   */
+  public void awaitWarm() {
+    await("writes at a normal latency")
+        .pollDelay(WARM_PERIOD)
+        .pollInterval(WARM_PERIOD)
+        .atMost(WARM_UP_TIMEOUT)
+        .until(() -> load.gaps().takeWorst().millis() < WARM_GAP.toMillis());
+  }
+
   /** Waits until the shards are balanced, and then for the quiet period. */
   public void awaitBalanced() {
     stage.awaitBalanced(quietPeriod);
@@ -135,9 +158,13 @@ public final class ChaosRun implements AutoCloseable {
     stage.takeFaultDuration();
     Figures.print("fault %d at %s: %s", faults() + 1, at, fault.text());
     try {
+      Consumer<Runnable> surrounding = fault.fillsDisks() ? aroundFullDisks : Runnable::run;
       load.expectFullDisks(fault.fillsDisks());
-      fault.inject(stage);
-      stage.recover();
+      surrounding.accept(
+          () -> {
+            fault.inject(stage);
+            stage.recover();
+          });
       load.expectFullDisks(false);
     } catch (RuntimeException | AssertionError failed) {
       throw recoveryFailure(fault, startNanos, failed);

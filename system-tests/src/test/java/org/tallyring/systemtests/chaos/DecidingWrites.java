@@ -56,6 +56,8 @@ public final class DecidingWrites implements AutoCloseable {
   private final ScheduledFuture<?> running;
   private final Differences differences = new Differences();
 
+  private volatile boolean suspended;
+
   // Confined to the thread.
   private final Table<String, String, Long> expected = HashBasedTable.create();
   private CompletableFuture<?> outcomes = CompletableFuture.completedFuture(null);
@@ -90,7 +92,18 @@ public final class DecidingWrites implements AutoCloseable {
     running = thread.scheduleWithFixedDelay(this::send, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
+  /** Completes the writes in flight, and sends none during an action that would make them fail. */
+  public void suspendDuring(Runnable action) {
+    suspended = true;
+    CompletableFuture.runAsync(() -> outcomes.join(), thread).join();
+    action.run();
+    suspended = false;
+  }
+
   private void send() {
+    if (suspended) {
+      return;
+    }
     if (random.nextInt(100) == 0 && deletion.isDone()) {
       removeScore();
     }
