@@ -106,8 +106,8 @@ public final class NodeRemoveCommand implements Callable<Integer> {
   private static void requireRemovable(NodeFile node, long remaining, int needed) {
     if (node.isVoter()) {
       throw CliException.failed(
-          "cannot remove %s: it is a running ZooKeeper voter. To replace its machine, stop it, and retry when `tally bookies` shows it as GONE"
-              .formatted(node.id()));
+          "cannot remove %s: it is a running ZooKeeper voter. To replace its machine, stop it, and run `tally bookie replace %s`"
+              .formatted(node.id(), node.bookieId()));
     }
     if (remaining < needed) {
       throw CliException.failed(

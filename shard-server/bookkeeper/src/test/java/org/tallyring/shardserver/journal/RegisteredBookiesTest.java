@@ -64,7 +64,10 @@ final class RegisteredBookiesTest {
           RangeJournal journal =
               get(journals.open(range, "shard-1", new RecordingReplay(), Runnable::run));
           ENTRIES.forEach(entry -> append(journal, entry));
-          get(journal.close());
+          // Without a spare, nothing can close the others before the new disk is there.
+          if (range % 2 == 0) {
+            get(journal.close());
+          }
         }
         lost.close();
         peer.close();
@@ -83,8 +86,9 @@ final class RegisteredBookiesTest {
         await().untilAsserted(() -> assertFullyReplicated(bookies));
 
         peer.close();
-        cluster.startBookie("spare");
-        await().until(() -> states(bookies).contains("spare WRITABLE"));
+      }
+      cluster.startBookie("spare");
+      try (BookKeeperJournals journals = BookKeeperJournals.connect(cluster.settings(), store)) {
         for (int range = 0; range < 6; range++) {
           RecordingReplay replay = new RecordingReplay();
           get(journals.open(range, "shard-1", replay, Runnable::run));

@@ -61,6 +61,11 @@ public final class ReplicaFindings {
     return read(PROBLEM);
   }
 
+  /** Whether the bookie has raised its generation, as only Tallyring's do. Does not block. */
+  public CompletableFuture<Boolean> hasGeneration() {
+    return readPath(node).thenApply(generation -> !generation.isEmpty() && !generation.equals("0"));
+  }
+
   /** Requests that the bookie continue without the entries that it cannot obtain. */
   public void acceptLoss() throws KeeperException, InterruptedException {
     put(ACCEPTED, "");
@@ -72,9 +77,13 @@ public final class ReplicaFindings {
   }
 
   CompletableFuture<String> read(String name) {
+    return readPath(node + "/" + name);
+  }
+
+  private CompletableFuture<String> readPath(String wanted) {
     CompletableFuture<String> value = new CompletableFuture<>();
     zooKeeper.getData(
-        node + "/" + name,
+        wanted,
         false,
         (number, path, context, data, stat) -> {
           KeeperException.Code code = KeeperException.Code.get(number);

@@ -92,14 +92,16 @@ final class BookieRemoval {
       Set<BookieId> intact,
       Set<BookieId> writable,
       ReplicaFindings findings) {
+    // Another program's bookie would not copy the entries, so it needs the re-replication.
+    boolean copiesItself = replace && findings.hasGeneration().join();
     int left = 0;
     for (LedgerMetadata ledger : stored) {
       if (!isCompleteWithout(ledger, bookie, intact)
-          || !(replace || awaitsNewDisk(ledger, bookie, intact, writable))) {
+          || !(copiesItself || awaitsNewDisk(ledger, bookie, intact, writable))) {
         left++;
-      } else if (!ledger.isClosed()
-          && ledger.getAllEnsembles().lastEntry().getValue().contains(bookie)) {
-        // An empty disk must not help to find the end, and auto-recovery cannot without a spare.
+      } else if (!ledger.isClosed() && !copiesItself) {
+        // Auto-recovery cannot find the end without a spare, and the new disk may be long in
+        // coming.
         var unused =
             new Ledgers(client, settings.cluster())
                 .recover(ledger.getLedgerId())
