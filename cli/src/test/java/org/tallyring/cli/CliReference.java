@@ -91,7 +91,7 @@ final class CliReference {
       | `JAVA_HOME` | The Java installation, 17 or later. Default: the `java` in `PATH`. |
       | `TALLY_HEAP` | The maximum heap size, such as `512m` or `4g`. The other JVM flags stay. |
       | `TALLY_JAVA_OPTS` | JVM flags that replace the launcher's heap, GC and JIT flags. |
-      | `TALLY_CONTAINER` | Set in the image: a server's heap is a share of the container's memory limit. |
+      | `TALLY_CONTAINER` | Set in the image: a server's heap is a share of the container's memory limit, and `standalone --secure` listens on all addresses. |
       """;
 
   /** A parameter or an option, as a table row. Commands share an option if its rows are equal. */

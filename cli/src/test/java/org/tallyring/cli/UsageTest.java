@@ -455,6 +455,7 @@ final class UsageTest {
                 Path.of("d"),
                 2,
                 8,
+                null,
                 8080,
                 Duration.ofDays(7),
                 1_000_000_000,

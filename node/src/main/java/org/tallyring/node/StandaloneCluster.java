@@ -28,15 +28,13 @@ import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
 
 /**
- * Runs a whole cluster in one JVM, on loopback ports: ZooKeeper, one bookie, shards and an
- * aggregator. The code is the same as in a multi-process cluster.
+ * Runs a whole cluster in one JVM: ZooKeeper, one bookie, shards and an aggregator. The code is the
+ * same as in a multi-process cluster.
  *
  * <p>There is one replica. Acknowledged increments are fsynced, so they survive a process or
  * operating system crash, but not the loss of the disk.
  */
 public final class StandaloneCluster implements AutoCloseable {
-
-  private static final String HOST = "127.0.0.1";
 
   /** The cluster name under which the data is stored. */
   public static final String CLUSTER = "standalone";
@@ -89,12 +87,12 @@ public final class StandaloneCluster implements AutoCloseable {
     LocalZooKeeper zooKeeper =
         LocalZooKeeper.start(
             data.zooKeeper(),
-            HOST,
+            StandaloneAddress.LOOPBACK_HOST,
             settings.port() + StandaloneSettings.ZOOKEEPER_PORT_OFFSET,
             TICK_MILLIS);
     servers.add(zooKeeper);
     zooKeeper.endSessions();
-    String connect = HOST + ":" + zooKeeper.port();
+    String connect = StandaloneAddress.LOOPBACK.local(zooKeeper.port());
     List<CompletableFuture<Coordination>> coordinations = new ArrayList<>();
     for (int i = 1; i <= settings.shards(); i++) {
       // Each shard has its own session for membership and the controller election.
@@ -148,10 +146,10 @@ public final class StandaloneCluster implements AutoCloseable {
   private AggregatorConfig aggregatorConfig(PrometheusMeterRegistry metrics) {
     List<String> seeds = new ArrayList<>();
     for (int i = 1; i <= settings.shards(); i++) {
-      seeds.add(HOST + ":" + (settings.port() + i));
+      seeds.add(settings.address().advertised() + ":" + (settings.port() + i));
     }
     return new AggregatorConfig(
-        HOST,
+        settings.address().listen(),
         settings.port(),
         seeds,
         servers.clock(),
@@ -165,8 +163,8 @@ public final class StandaloneCluster implements AutoCloseable {
     return new ShardServerSettings(
         CLUSTER,
         "shard-" + number,
-        HOST,
-        /* listen= */ HOST,
+        settings.address().advertised(),
+        settings.address().listen(),
         settings.port() + number,
         1,
         "",
@@ -220,7 +218,7 @@ public final class StandaloneCluster implements AutoCloseable {
 
   /** Returns the aggregator's address as {@code host:port}. */
   public String server() {
-    return HOST + ":" + settings.port();
+    return settings.address().local(settings.port());
   }
 
   @Override

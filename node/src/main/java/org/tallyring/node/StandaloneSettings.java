@@ -12,6 +12,7 @@ import org.tallyring.access.ServerSecurity;
  * @param shards the number of shards, 1 to {@value #MAX_SHARDS}
  * @param ranges the number of ranges of a new cluster: a power of two, 1 to {@value #MAX_RANGES};
  *     an existing cluster keeps its own
+ * @param address where the aggregator and the shards listen
  * @param port the aggregator's port; shard i listens on {@code port + i}, ZooKeeper on {@code port
  *     + 20}
  * @param journalRetention the minimum time for which journal data is retained after a snapshot
@@ -25,6 +26,7 @@ public record StandaloneSettings(
     Path data,
     int shards,
     int ranges,
+    StandaloneAddress address,
     int port,
     Duration journalRetention,
     long reserveBytes,
@@ -62,7 +64,17 @@ public record StandaloneSettings(
   /** Creates settings without TLS or authentication. */
   public StandaloneSettings(
       Path data, int shards, int ranges, int port, Duration journalRetention, Set<String> sites) {
-    this(data, shards, ranges, port, journalRetention, 0, sites, 0, ServerSecurity.NONE);
+    this(
+        data,
+        shards,
+        ranges,
+        StandaloneAddress.LOOPBACK,
+        port,
+        journalRetention,
+        0,
+        sites,
+        0,
+        ServerSecurity.NONE);
   }
 
   /** Creates settings without TLS, authentication or CORS origins. */

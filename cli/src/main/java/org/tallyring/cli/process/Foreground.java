@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -27,6 +28,7 @@ public final class Foreground {
 
   private final Duration shutdownTimeout;
   private volatile boolean stoppedCleanly;
+  private volatile @Nullable Exception stopFailure;
 
   private Foreground(Duration shutdownTimeout) {
     this.shutdownTimeout = shutdownTimeout;
@@ -75,6 +77,7 @@ public final class Foreground {
       server.close();
       foreground.stoppedCleanly = true;
     } catch (Exception e) {
+      foreground.stopFailure = e;
       throw new IllegalStateException("the server did not stop cleanly", e);
     } finally {
       foreground.stopped.countDown();
@@ -89,12 +92,19 @@ public final class Foreground {
             "stopped after a failure: " + cause + ". Check the log, then start it again", cause);
   }
 
+  /** Supervisors take the signal's own code for a server that was stopped during its start. */
+  private static void fail(String message) {
+    System.err.println("tally: " + message);
+    Runtime.getRuntime().halt(ExitCode.FAILED);
+  }
+
   private void onShutdown() {
     stopRequested.countDown();
     try {
       if (!stopped.await(shutdownTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        System.err.println(
-            "tally: did not stop within " + shutdownTimeout.toSeconds() + " s; exiting anyway");
+        fail("did not stop within " + shutdownTimeout.toSeconds() + " s; exiting anyway");
+      } else if (stopFailure != null) {
+        fail("the server did not stop cleanly: " + stopFailure);
       } else if (stoppedCleanly) {
         System.out.flush();
         System.err.flush();

@@ -163,6 +163,11 @@ public record SecurityDirectory(Path path) {
     }
   }
 
+  /** Whether the server certificate is valid for a host. */
+  public boolean certifies(String host) throws IOException {
+    return covers(hosts(), host);
+  }
+
   /**
    * Returns the problems that remain after {@link #complete} and that the operator has to fix.
    *

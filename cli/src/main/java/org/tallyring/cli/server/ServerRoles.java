@@ -33,6 +33,7 @@ import org.tallyring.node.Node;
 import org.tallyring.node.ProcessMetrics;
 import org.tallyring.node.ServerGroup;
 import org.tallyring.node.ShardSettings;
+import org.tallyring.node.StandaloneAddress;
 import org.tallyring.node.StandaloneCluster;
 import org.tallyring.node.StandaloneSettings;
 import org.tallyring.node.zookeeper.QuorumTls;
@@ -68,10 +69,14 @@ public final class ServerRoles implements Roles {
     ServerSecurity security = ServerSecurity.NONE;
     CompletableFuture<Void> failure;
     try {
+      StandaloneAddress address = addressOf(options);
       if (options.secure()) {
         SecurityDirectory directory = SecurityDirectory.ofStandalone(options.data());
-        directory.complete(LOOPBACK, Instant.now());
-        directory.warnings(LOOPBACK, Instant.now()).forEach(console::note);
+        directory.complete(certificateNames(address), Instant.now());
+        if (!directory.certifies(address.advertised())) {
+          address = address.withoutMachineName();
+        }
+        directory.warnings(certificateNames(address), Instant.now()).forEach(console::note);
         security = SecuritySetup.standalone(directory, options.data().resolve("audit.log"));
         login = Login.asAdmin(directory.authority(), directory.adminToken());
         println("export TALLY_CA=" + directory.authority().toAbsolutePath().normalize());
@@ -83,6 +88,7 @@ public final class ServerRoles implements Roles {
                   options.data(),
                   options.shards(),
                   ClusterSize.ranges(options.ranges()),
+                  address,
                   options.port(),
                   options.journalRetention(),
                   options.reserveBytes(),
@@ -103,6 +109,30 @@ public final class ServerRoles implements Roles {
       throw notStarted("standalone", e);
     }
     Foreground.run(started, explained(failure));
+  }
+
+  /**
+   * A published port does not reach a container's loopback, but only a secured server opens
+   * unasked.
+   */
+  private StandaloneAddress addressOf(StandaloneOptions options) {
+    if (options.host() != null) {
+      return StandaloneAddress.listeningOn(options.host());
+    }
+    if (System.getenv().getOrDefault("TALLY_CONTAINER", "").isEmpty()) {
+      return StandaloneAddress.LOOPBACK;
+    }
+    if (options.secure()) {
+      return StandaloneAddress.listeningOn("0.0.0.0");
+    }
+    console.note(
+        "this server listens only on loopback, which a published port (docker run -p) cannot reach."
+            + " Add --secure, or --host 0.0.0.0 to open it without authentication");
+    return StandaloneAddress.LOOPBACK;
+  }
+
+  private static List<String> certificateNames(StandaloneAddress address) {
+    return Stream.concat(LOOPBACK.stream(), Stream.of(address.advertised())).distinct().toList();
   }
 
   @Override

@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "standalone",
     description = {
-      "Runs a whole cluster in one process, on loopback, until Ctrl-C.",
+      "Runs a whole cluster in one process, by default on loopback, until Ctrl-C.",
       "It prints one line with its address when it is ready."
     },
     footer = {
@@ -57,6 +57,15 @@ public final class StandaloneCommand implements Callable<Integer> {
               + " data keeps its number. Default: the number of cores, rounded up to a power"
               + " of two, and at least 8.")
   private @Nullable Integer ranges;
+
+  @Option(
+      names = "--host",
+      paramLabel = "ADDRESS",
+      description =
+          "The address on which the aggregator and the shards listen, or 0.0.0.0 for all. Without"
+              + " --secure, every client that reaches it has full access. Default: 127.0.0.1, or"
+              + " 0.0.0.0 with --secure in a container.")
+  private @Nullable String host;
 
   @Option(
       names = "--port",
@@ -124,6 +133,10 @@ public final class StandaloneCommand implements Callable<Integer> {
     if (port < 1 || port > MAX_PORT) {
       throw CliException.usage("--port", port, "1-" + MAX_PORT);
     }
+    if (host != null && (!host.matches("[^:]+|::") || ListenAddresses.resolve(host).isEmpty())) {
+      throw CliException.usage(
+          "--host", host, "a name or an IPv4 address of this machine, or 0.0.0.0 or :: for all");
+    }
     if (maxExportedMetrics < 0) {
       throw CliException.usage("--metrics-max-metrics", maxExportedMetrics, "0 or more");
     }
@@ -135,6 +148,7 @@ public final class StandaloneCommand implements Callable<Integer> {
             usableData(),
             ClusterSize.shards(shards),
             ranges == null ? null : ClusterSize.ranges(ranges),
+            host,
             port,
             DurationOption.parse("--journal-retention", journalRetention),
             reserveBytes,

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param data the data directory
  * @param ranges the number of ranges of a new cluster; null to derive it from the number of cores
+ * @param host the listen address; null for the default
  * @param port the aggregator's port; shard i listens on {@code port + i}, ZooKeeper on {@code port
  *     + 20}
  * @param journalRetention the minimum time to retain journal entries that snapshots cover
@@ -23,6 +24,7 @@ public record StandaloneOptions(
     Path data,
     int shards,
     @Nullable Integer ranges,
+    @Nullable String host,
     int port,
     Duration journalRetention,
     long reserveBytes,
