@@ -25,24 +25,26 @@ x-process: &process
   tmpfs: ["/tmp:exec"]
 
 x-storage-health: &storage-health
-  test: [CMD, curl, --fail, --silent, "http://127.0.0.1:7300/readyz"]
+  test: [CMD, tally-ready, "http://127.0.0.1:7300/readyz"]
   interval: 2s
   timeout: 5s
+  # Failed checks do not count during a start, which can take minutes on busy cores.
+  start_period: 10m
   # Unhealthy after about 90 s of failed checks.
   retries: 45
 
 x-shard-health: &shard-health
   <<: *storage-health
-  test: [CMD, curl, --fail, --silent, --cacert, &authority /etc/tallyring/security/ca.pem, "https://127.0.0.1:7300/readyz"]
+  test: [CMD, tally-ready, "https://127.0.0.1:7300/readyz"]
 
 x-aggregator-health: &aggregator-health
   <<: *storage-health
-  test: [CMD, curl, --fail, --silent, --cacert, *authority, "https://127.0.0.1:7070/readyz"]
+  test: [CMD, tally-ready, "https://127.0.0.1:7070/readyz"]
 
 x-tls: &tls
   TALLY_TLS_CERT: /etc/tallyring/security/server.pem
   TALLY_TLS_KEY: /etc/tallyring/security/server.key
-  TALLY_TLS_CA: *authority
+  TALLY_TLS_CA: &authority /etc/tallyring/security/ca.pem
 
 x-callers: &callers
   TALLY_AUTH_CALLERS: /etc/tallyring/security/callers

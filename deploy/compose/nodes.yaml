@@ -4,7 +4,8 @@
 #   http://127.0.0.1:9090    Prometheus
 #   http://127.0.0.1:3000    Grafana, with the dashboard
 #
-# Certificates and tokens are generated at the first start. See docs/guides/containers.md.
+# Certificates and tokens are generated at the first start. To disable both, add nodes-open.yaml.
+# See docs/guides/containers.md.
 name: tallyring-nodes
 
 x-process: &process
@@ -38,9 +39,11 @@ x-node: &node
   <<: *process
   command: [node]
   healthcheck:
-    test: [CMD, curl, --fail, --silent, --cacert, *authority, "https://127.0.0.1:7070/readyz"]
+    test: [CMD, tally-ready, "https://127.0.0.1:7070/readyz"]
     interval: 2s
     timeout: 5s
+    # Failed checks do not count during a start, which can take minutes on busy cores.
+    start_period: 10m
     retries: 45
   depends_on: &after-security
     admin-security: {condition: service_completed_successfully}

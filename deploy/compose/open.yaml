@@ -22,7 +22,7 @@ x-shard: &shard
     TALLY_ZOOKEEPER_LOGIN: ""
     TALLY_AUTH_CALLERS: ""
   healthcheck:
-    test: [CMD, curl, --fail, --silent, "http://127.0.0.1:7300/readyz"]
+    test: [CMD, tally-ready, "http://127.0.0.1:7300/readyz"]
 
 x-aggregator: &aggregator
   environment:
@@ -31,7 +31,7 @@ x-aggregator: &aggregator
     TALLY_CA: ""
     TALLY_TOKEN_FILE: ""
   healthcheck:
-    test: [CMD, curl, --fail, --silent, "http://127.0.0.1:7070/readyz"]
+    test: [CMD, tally-ready, "http://127.0.0.1:7070/readyz"]
 
 services:
   security:

@@ -142,6 +142,10 @@
                 <file>${image.program}/bin/tally</file>
                 <mode>755</mode>
               </permission>
+              <permission>
+                <file>/usr/local/bin/tally-ready</file>
+                <mode>755</mode>
+              </permission>
               <!-- A new volume inherits the mode of its mount point, and the container may run as any user. -->
               <permission>
                 <file>/var/lib/tallyring</file>

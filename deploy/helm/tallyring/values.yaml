@@ -2,6 +2,7 @@
 
 # nodes: one StatefulSet, each of whose pods runs all roles. Recommended for a new release.
 # separate: the roles zookeeper, bookie, shard and aggregator in their own pods.
+# Of each of three machines, nodes requests 1 core and 2Gi, and separate 2.1 cores and 4.5Gi.
 # A release cannot change its layout.
 layout: separate
 
@@ -52,7 +53,8 @@ separateNodes: true
 
 # The pods of the layout nodes. Of the four roles below, it uses only aggregator.service.
 node:
-  # Number of nodes, from 3 to the number of ranges. An entry has 2 replicas with 3 nodes, and 3 replicas with more.
+  # Number of nodes, from 3 to the number of ranges. A new entry has 2 replicas with 3 nodes, and 3 with more.
+  # Stored data keeps 3 replicas once the cluster has had 4 nodes.
   # Scale down one node at a time: see "Add or remove a node" in docs/guides/containers.md.
   replicas: 3
   # Number of nodes that also run ZooKeeper: the first 3 or 5. It cannot be changed while they run.
@@ -98,7 +100,7 @@ zookeeper:
   tolerations: []
 
 bookie:
-  # Number of bookies, at least 2. An entry has 2 replicas with up to 3 bookies, and 3 replicas with more.
+  # Number of bookies, at least 2. A new entry has 2 replicas with up to 3 bookies, and 3 with more.
   # Scale down one bookie at a time: lower the number by 1, then decommission the bookie, for example with
   # tally bookie remove bookie-4
   replicas: 3

@@ -2,6 +2,7 @@ package org.tallyring.images;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,15 +28,13 @@ final class ComposeFile {
     return read("compose.yaml");
   }
 
-  static ComposeFile read(String name) {
-    return new ComposeFile(document(name));
-  }
-
-  /** Applies {@code open.yaml}, which disables TLS and authentication. */
-  static ComposeFile readOpen() {
-    ObjectNode document = (ObjectNode) document("compose.yaml");
-    merge(document, document("open.yaml"));
-    return new ComposeFile(document);
+  /** Reads a file with its overrides. The names are separated by colons, as in COMPOSE_FILE. */
+  static ComposeFile read(String names) {
+    ObjectNode merged = JsonNodeFactory.instance.objectNode();
+    for (String name : names.split(":", -1)) {
+      merge(merged, document(name));
+    }
+    return new ComposeFile(merged);
   }
 
   private static JsonNode document(String name) {

@@ -141,10 +141,15 @@ final class ComposeFileTest {
 
   /** Each target must have the scheme and port of the process's readiness check. */
   @ParameterizedTest
-  @ValueSource(strings = {"nodes.yaml", "compose.yaml", "open.yaml"})
+  @ValueSource(
+      strings = {
+        "nodes.yaml",
+        "compose.yaml",
+        "compose.yaml:open.yaml",
+        "nodes.yaml:nodes-open.yaml"
+      })
   void prometheusScrapesEveryProcess(String name) throws IOException {
-    ComposeFile compose =
-        name.equals("open.yaml") ? ComposeFile.readOpen() : ComposeFile.read(name);
+    ComposeFile compose = ComposeFile.read(name);
     String config = compose.mounts("prometheus").get("/etc/prometheus/prometheus.yml");
     String text = Files.readString(ComposeFile.folder().resolve(config));
     List<String> targets = new ArrayList<>();
@@ -169,9 +174,10 @@ final class ComposeFileTest {
   }
 
   /** The override must leave no security setting in effect. */
-  @Test
-  void openClusterHasNoSecuritySettings() {
-    for (Container container : ComposeFile.readOpen().containers()) {
+  @ParameterizedTest
+  @ValueSource(strings = {"compose.yaml:open.yaml", "nodes.yaml:nodes-open.yaml"})
+  void openClusterHasNoSecuritySettings(String names) {
+    for (Container container : ComposeFile.read(names).containers()) {
       assertThat(container.environment().entrySet())
           .filteredOn(setting -> setting.getValue().startsWith("/etc/tallyring"))
           .isEmpty();

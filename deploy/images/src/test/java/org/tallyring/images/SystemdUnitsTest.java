@@ -26,6 +26,15 @@ final class SystemdUnitsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"node", "bookie", "zookeeper", "shard", "aggregator"})
+  void aStopDuringTheStartIsNoFailure(String role) throws IOException {
+    Path unit =
+        BuildFiles.deploy().resolve("archive/src/debian/systemd/tallyring-" + role + "@.service");
+
+    assertThat(Files.readAllLines(unit)).contains("SuccessExitStatus=143");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"postinst configure", "postrm abort-upgrade"})
   @EnabledOnOs(OS.LINUX)
   void anUpgradeReplacesNoJarUnderARunningServer(String end, @TempDir Path root)

@@ -149,7 +149,7 @@ final class PeerLinks {
    * effect when that peer resumes, and a mere pause would move all its ranges for nothing.
    */
   private boolean isSilent(Member peer) {
-    return peers.size() == 1 && peer.getVoterId() > 0
+    return (peers.size() == 1 && peer.getVoterId() > 0)
         ? link(peer).isSuspectedForLong()
         : link(peer).isSuspected();
   }

@@ -53,6 +53,7 @@ final class RegisteredBookiesTest {
    * Two replicas on two bookies have no spare, like three on a cluster that once had four nodes.
    */
   @Test
+  @SuppressWarnings("try") // LocalBookies declares Exception on close.
   void aLostDiskIsReplacedWithoutASpareButNotWhileItsPeerIsDown() throws Exception {
     InMemoryRangeStore store = new InMemoryRangeStore();
     try (LocalBookies cluster = new LocalBookies(directory)) {
