@@ -106,6 +106,8 @@ final class PlacementCommandsTest {
     cluster.ledgersToCopy = 0;
     assertThat(run("bookie", "replace", "bookie-2").out())
         .contains("start bookie-2 on an empty disk");
+    assertThat(run("bookie", "replace", "bookie-9").err())
+        .contains("replaced or removed it already");
     assertThat(cluster.placementCalls()).containsOnly("replace bookie-2");
   }
 

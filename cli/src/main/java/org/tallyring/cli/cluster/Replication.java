@@ -115,6 +115,12 @@ final class Replication {
 
   /** Lets a stopped bookie start on an empty disk, once other bookies have all its entries. */
   void awaitReplacement(String bookie) {
+    List<String> known = bookies().stream().map(Bookie::getId).toList();
+    if (!known.contains(bookie)) {
+      throw CliException.failed(
+          "%s is not among the bookies %s. If you have replaced or removed it already, start it on an empty disk"
+              .formatted(bookie, known));
+    }
     if (isRunning(bookie)) {
       console.note("waiting until " + bookie + " has stopped, and its session has expired");
       awaitStop(bookie);

@@ -26,8 +26,10 @@ final class OutageCheck implements AutoCloseable {
 
   private final Set<ClusterApi> reachable = ConcurrentHashMap.newKeySet();
   private final ScheduledExecutorService polls;
+  private final long startedAt;
 
   OutageCheck(List<ClusterApi> aggregators, LongSupplier clock) {
+    startedAt = clock.getAsLong();
     // A frozen aggregator blocks its thread.
     polls = Executors.newScheduledThreadPool(aggregators.size());
     for (ClusterApi aggregator : aggregators) {
@@ -61,9 +63,11 @@ final class OutageCheck implements AutoCloseable {
 
   /**
    * Returns the outages that health did not report within {@link WriteGaps#OUTAGE} of their start.
+   * It omits those that began before the polls.
    */
   List<WriteGaps.Gap> unreported(List<WriteGaps.Gap> outages) {
     return outages.stream()
+        .filter(gap -> gap.from() >= startedAt)
         .filter(
             gap -> reports.subSet(gap.from(), gap.from() + WriteGaps.OUTAGE.toNanos()).isEmpty())
         .toList();

@@ -181,7 +181,7 @@ final class BookieRemoval {
     return Errors.of(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_BOOKIE_IS_LIVE,
-        "cannot remove bookie " + id + " while it is running. Stop it first");
+        "cannot remove or replace bookie " + id + " while it is running. Stop it first");
   }
 
   private void unregister(BookieId bookie) {
