@@ -20,6 +20,7 @@ import org.tallyring.node.zookeeper.ZooKeeperSettings;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.server.ShardServer;
 
 /**
@@ -81,10 +82,13 @@ public final class Node implements AutoCloseable {
     awaitUnlessFailed(storage::isConnected);
     connected.complete(null);
     servers.closeOnStop(this::awaitStoppingBookies);
-    servers.startBookie(bookie);
+    StartRetry retry = new StartRetry(storage::isConnected, this::awaitUnlessFailed);
+    retry.run(() -> servers.startBookie(bookie));
     await(storage::allBookiesRun, START_GRACE);
-    Coordination coordination = servers.connect(shardSettings.coordination());
-    shard = servers.startShard(shardSettings, coordination);
+    Coordination coordination = retry.run(() -> servers.connect(shardSettings.coordination()));
+    BookKeeperJournals journals =
+        retry.run(() -> servers.connectJournals(shardSettings, coordination));
+    shard = servers.startShard(shardSettings, coordination, journals);
     servers.closeOnStop(
         () -> awaitStoppingShards(coordination.watch(), shardSettings.server().shardId()));
     probe.watch(ready, () -> shardsAndBookies(coordination.watch()));

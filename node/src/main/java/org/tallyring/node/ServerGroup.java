@@ -153,11 +153,20 @@ public final class ServerGroup implements AutoCloseable {
     return coordination;
   }
 
+  BookKeeperJournals connectJournals(ShardSettings settings, Coordination coordination) {
+    return closeOnStop(
+        BookKeeperJournals.connect(settings.journal(), coordination.ranges(), clock));
+  }
+
   /** Starts a shard that reaches all bookies over the network, and returns when it is a member. */
   public ShardServer startShard(ShardSettings settings, Coordination coordination)
       throws IOException {
-    BookKeeperJournals journals =
-        closeOnStop(BookKeeperJournals.connect(settings.journal(), coordination.ranges(), clock));
+    return startShard(settings, coordination, connectJournals(settings, coordination));
+  }
+
+  ShardServer startShard(
+      ShardSettings settings, Coordination coordination, BookKeeperJournals journals)
+      throws IOException {
     bookies = journals.bookies();
     journals.openConnections();
     journals.register(metrics());
@@ -169,11 +178,6 @@ public final class ServerGroup implements AutoCloseable {
     return shard;
   }
 
-  /** The bookies of the cluster, once its shard has started. */
-  public RegisteredBookies bookies() {
-    return requireNonNull(bookies);
-  }
-
   ShardServer startShard(
       ShardServerSettings settings, Coordination coordination, BookKeeperJournals journals)
       throws IOException {
@@ -182,6 +186,11 @@ public final class ServerGroup implements AutoCloseable {
     shard.reportDisk(() -> slowDisk.get());
     shardsByAddress.put(settings.host() + ":" + shard.port(), shard);
     return shard;
+  }
+
+  /** The bookies of the cluster, once its shard has started. */
+  public RegisteredBookies bookies() {
+    return requireNonNull(bookies);
   }
 
   private static void createChroot(String connectString) {

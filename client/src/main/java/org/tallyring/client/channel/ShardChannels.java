@@ -40,7 +40,6 @@ public final class ShardChannels implements AutoCloseable {
 
   private final ChannelCache channels;
   private final ChannelCache lastingChannels;
-  private volatile boolean closed;
 
   /** Creates plaintext TCP channels on gRPC's shared network threads. */
   public ShardChannels() {
@@ -85,25 +84,17 @@ public final class ShardChannels implements AutoCloseable {
   }
 
   /**
-   * The channel to an address.
+   * The channel to an address. After {@link #close()}, its calls fail with UNAVAILABLE.
    *
-   * @throws IllegalStateException after {@link #close()}
    * @throws IllegalArgumentException if the address is malformed
    */
   public ManagedChannel channel(String address) {
-    return open(channels, address);
+    return channels.channel(address);
   }
 
   /** As {@link #channel}, on a separate connection that {@link #abort} leaves open. */
   public ManagedChannel lastingChannel(String address) {
-    return open(lastingChannels, address);
-  }
-
-  private ManagedChannel open(ChannelCache cache, String address) {
-    if (closed) {
-      throw new IllegalStateException("the connections to the shards are closed");
-    }
-    return cache.channel(address);
+    return lastingChannels.channel(address);
   }
 
   /**
@@ -141,7 +132,7 @@ public final class ShardChannels implements AutoCloseable {
   /** Cancels all calls and closes all channels, waiting briefly for each to terminate. */
   @Override
   public void close() {
-    closed = true;
+
     List<ManagedChannel> open = new ArrayList<>(channels.close());
     open.addAll(lastingChannels.close());
     try {

@@ -1,7 +1,6 @@
 package org.tallyring.client.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.ConnectivityState;
@@ -82,11 +81,12 @@ final class ShardChannelsTest {
   }
 
   @Test
-  void closeTerminatesChannelsAndRejectsNewOnes() {
+  void closeTerminatesChannelsAndShutsDownNewOnes() {
     ManagedChannel channel = channels.channel("a:1");
     channels.close();
 
     assertThat(channel.isTerminated()).isTrue();
-    assertThatThrownBy(() -> channels.channel("a:1")).isInstanceOf(IllegalStateException.class);
+    // A query that races with a server's stop must fail as a call, and not as a bug.
+    assertThat(channels.channel("b:1").isShutdown()).isTrue();
   }
 }

@@ -72,10 +72,24 @@ final class CuratorMembership implements Membership, AutoCloseable {
     // Set before the node is visible: a view listener may call update() immediately.
     self = member;
     try {
-      register(member, true);
+      registerOnceConnected(member);
     } catch (Exception e) {
       self = null;
       throw CoordinationException.of("cannot register " + paths.member(member.getId()), e);
+    }
+  }
+
+  /** ZooKeeper has responded before, so a lost connection is an outage and not a wrong address. */
+  private void registerOnceConnected(Member member) throws Exception {
+    while (true) {
+      try {
+        register(member, true);
+        return;
+      } catch (KeeperException.ConnectionLossException
+          | KeeperException.SessionExpiredException e) {
+        log.warn(
+            "Cannot register {} yet; waiting for ZooKeeper: {}", member.getId(), e.getMessage());
+      }
     }
   }
 

@@ -14,7 +14,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.curator.RetryPolicy;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
@@ -332,6 +334,36 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     get(shard.assignment().compareAndSet(0, AssignmentTarget.getDefaultInstance()));
     until(() -> observer.watch().view().assignment().version() == 1);
     assertThat(views).allMatch(view -> view.members().containsKey("shard-1"));
+  }
+
+  @Test
+  void joiningOutlastsAnOutageOfZooKeeper() throws Exception {
+    Coordination observer = connect();
+    AtomicInteger failures = new AtomicInteger();
+    RetryPolicy noRetry =
+        (retries, elapsed, sleeper) -> {
+          failures.incrementAndGet();
+          return false;
+        };
+    try (CuratorFramework client =
+            CuratorFrameworkFactory.newClient(
+                server.getConnectString(), SESSION_TIMEOUT_MILLIS, 50, noRetry);
+        CuratorMembership membership =
+            new CuratorMembership(client, new Paths(cluster), new TreeAccess(null), () -> {})) {
+      client.start();
+      client.blockUntilConnected();
+      server.stop();
+      CompletableFuture<Void> joined =
+          CompletableFuture.runAsync(() -> membership.join(member("shard-1", 1)));
+      try {
+        until(() -> failures.get() > 0);
+      } finally {
+        server.restart();
+      }
+
+      get(joined);
+      until(() -> members(observer).contains("shard-1"));
+    }
   }
 
   @Test
