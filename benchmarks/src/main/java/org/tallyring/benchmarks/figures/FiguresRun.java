@@ -1,6 +1,8 @@
 package org.tallyring.benchmarks.figures;
 
 import com.google.common.base.Stopwatch;
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import com.sun.management.OperatingSystemMXBean;
@@ -9,12 +11,12 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
@@ -25,8 +27,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures a standalone and then three nodes, each in turn with its Redis counterpart. The two
- * layouts never run together, because the background work of one would slow the other.
+ * Measures a standalone and then three nodes with TLS and tokens, each in turn with its Redis
+ * counterpart. The two layouts never run together, because the background work of one would slow
+ * the other.
  */
 @Command(
     name = "benchmarks/run figures",
@@ -42,6 +45,8 @@ public final class FiguresRun implements Callable<Integer> {
     JSON
   }
 
+  private static final ImmutableList<Load> LOADS =
+      ImmutableList.<Load>builder().add(WriteLoad.values()).add(ReadLoad.values()).build();
   private static final int LAST_PORT_OFFSET = 30;
   private static final double IDLE_CORES = 0.2;
   private static final int MAX_IDLE_WAIT_SECONDS = 10;
@@ -143,37 +148,36 @@ public final class FiguresRun implements Callable<Integer> {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, cluster, directory)));
     try (server) {
       server.start("standalone", List.of("--port=" + port, "--data=" + directory.resolve("data")));
-      measure("standalone", 1, "127.0.0.1:" + port, standalone);
+      measure("standalone", 1, Endpoint.open("127.0.0.1:" + port), standalone);
     }
-    cluster.start();
+    cluster.start("--secure");
     cluster.awaitBalanced();
-    measure("nodes", 3, "127.0.0.1:" + port, nodes);
+    measure("nodes", 3, cluster.endpoint(), nodes);
   }
 
-  private void measure(String layout, int servers, String address, Samples samples)
+  private void measure(String layout, int servers, Endpoint server, Samples samples)
       throws IOException, InterruptedException {
     progress(layout + ": loading the keys");
-    Workload.fill(address);
+    WriteLoad.fill(server);
     Duration length = Duration.ofSeconds(seconds);
     try (RedisServer redis =
-        RedisServer.start(
-            redisServer, RedisServer.Fsync.ALWAYS, Workload.KEYS, servers - 1, data)) {
+        RedisServer.start(redisServer, RedisServer.Fsync.ALWAYS, Load.KEYS, servers - 1, data)) {
       // Each JVM compiles the same code on the same cores, so three need three times as long.
       for (int pass = 1; pass <= servers && warmUp > 0; pass++) {
-        for (Workload load : Workload.values()) {
+        for (Load load : LOADS) {
           show(
               layout + ", warm-up " + pass + "/" + servers,
               load,
-              load.onTallyring(address, Duration.ofSeconds(warmUp)));
+              load.onTallyring(server, Duration.ofSeconds(warmUp)));
         }
       }
       for (int run = 1; run <= runs; run++) {
         String step = ", run " + run + "/" + runs;
-        for (Workload load : Workload.values()) {
-          samples.tallyring.put(load, show(layout + step, load, load.onTallyring(address, length)));
+        for (Load load : LOADS) {
+          samples.tallyring.put(load, show(layout + step, load, load.onTallyring(server, length)));
         }
         awaitIdle();
-        for (Workload load : EnumSet.complementOf(EnumSet.of(Workload.READS))) {
+        for (Load load : Iterables.filter(LOADS, each -> each != WriteLoad.READS)) {
           samples.redis.put(load, show("Redis" + step, load, load.onRedis(redis, length)));
         }
       }
@@ -197,18 +201,21 @@ public final class FiguresRun implements Callable<Integer> {
 
   private List<Figure> figures() {
     return List.of(
-        throughput("50 waiting callers", Workload.CALLERS),
-        throughput("1 waiting caller", Workload.ONE_CALLER),
-        throughput("gRPC, 1 increment per call", Workload.GRPC_CALLS),
-        throughput("REST, 1 event per request", Workload.REST_EVENTS),
-        throughput("REST, 1,000 events per request", Workload.REST_BATCHES),
-        throughput("Merged batches of the Java client", Workload.BATCHES),
-        latency("Write latency of 1 waiting caller, p50", Workload.ONE_CALLER, Sample::writeP50),
-        latency("Write latency of 50 waiting callers, p99", Workload.CALLERS, Sample::writeP99),
-        latency("Top-100 latency during writes, p99", Workload.READS, Sample::readP99));
+        throughput("Writes of 50 waiting callers", WriteLoad.CALLERS),
+        throughput("Writes of 1 waiting caller", WriteLoad.ONE_CALLER),
+        throughput("gRPC, 1 increment per call", WriteLoad.GRPC_CALLS),
+        throughput("REST, 1 event per request", WriteLoad.REST_EVENTS),
+        throughput("REST, 1,000 events per request", WriteLoad.REST_BATCHES),
+        throughput("Merged batches of the Java client", WriteLoad.BATCHES),
+        throughput("Counts of 50 waiting callers", ReadLoad.COUNT),
+        throughput("Ranks of 50 waiting callers", ReadLoad.RANK),
+        throughput("Top 100 of 50 waiting callers", ReadLoad.TOP),
+        latency("Write latency of 1 waiting caller, p50", WriteLoad.ONE_CALLER, Sample::writeP50),
+        latency("Write latency of 50 waiting callers, p99", WriteLoad.CALLERS, Sample::writeP99),
+        latency("Top-100 latency during writes, p99", WriteLoad.READS, Sample::readP99));
   }
 
-  private Figure throughput(String title, Workload load) {
+  private Figure throughput(String title, Load load) {
     return new Figure(
         title,
         Figure.PER_SECOND,
@@ -216,11 +223,11 @@ public final class FiguresRun implements Callable<Integer> {
         nodes.select(load, Sample::perSecond));
   }
 
-  private Figure latency(String title, Workload load, Function<Sample, @Nullable Double> millis) {
+  private Figure latency(String title, Load load, Function<Sample, @Nullable Double> millis) {
     return new Figure(title, "ms", standalone.select(load, millis), nodes.select(load, millis));
   }
 
-  private Sample show(String step, Workload load, Sample sample) {
+  private Sample show(String step, Load load, Sample sample) {
     String failures = sample.failures() == 0 ? "" : ", " + sample.failures() + " failed calls";
     progress(
         "%-24s %-13s %9s/s%s".formatted(step, load, Figure.round(sample.perSecond(), 3), failures));

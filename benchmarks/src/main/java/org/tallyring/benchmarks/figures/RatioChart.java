@@ -32,19 +32,19 @@ final class RatioChart {
     }
     text(PARITY_X - 12, bottom + 38, "end", "Redis is faster");
     text(PARITY_X + 12, bottom + 38, "start", "Tallyring is faster");
-    legend(16, STANDALONE_COLOR, "Standalone / Redis");
-    legend(190, NODES_COLOR, "Three nodes / Redis with two replicas");
+    legend(16, NODES_COLOR, "Three nodes with TLS and tokens / Redis with two replicas");
+    legend(440, STANDALONE_COLOR, "Standalone / Redis");
     int middle = TOP + ROW_HEIGHT / 2;
     for (Figure figure : figures) {
       text(16, middle + 4, "start", figure.title());
-      bar(middle - BAR_HEIGHT - 1, STANDALONE_COLOR, figure.standalone());
-      bar(middle + 1, NODES_COLOR, figure.nodes());
+      bar(middle - BAR_HEIGHT - 1, NODES_COLOR, figure.nodes());
+      bar(middle + 1, STANDALONE_COLOR, figure.standalone());
       middle += ROW_HEIGHT;
     }
     return """
         <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 850 %s" width="850" font-family="sans-serif" font-size="13">
         <rect width="100%%" height="100%%" fill="#fff"/>
-        <text x="16" y="26" font-size="16" font-weight="bold">Write throughput relative to Redis (logarithmic scale)</text>
+        <text x="16" y="26" font-size="16" font-weight="bold">Throughput relative to Redis (logarithmic scale)</text>
         %s</svg>
         """
         .formatted(bottom + 52, shapes);

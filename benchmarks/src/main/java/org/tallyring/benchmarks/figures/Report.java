@@ -14,13 +14,13 @@ record Report(String setup, List<Figure> figures) {
     StringBuilder table =
         new StringBuilder(
             """
-        | Workload | Standalone | Redis | Ratio | Three nodes | Redis, two replicas | Ratio |
+        | Workload | Three nodes | Redis, two replicas | Ratio | Standalone | Redis | Ratio |
         |---|--:|--:|--:|--:|--:|--:|
         """);
     double spread = 1;
     for (Figure figure : figures) {
       table.append("| ").append(figure.title());
-      for (Comparison runs : List.of(figure.standalone(), figure.nodes())) {
+      for (Comparison runs : List.of(figure.nodes(), figure.standalone())) {
         table.append(" | ").append(figure.format(runs.tallyring()));
         table.append(" | ").append(figure.format(runs.redis())).append(" | ");
         if (figure.isThroughput()) {

@@ -1,20 +1,23 @@
 package org.tallyring.benchmarks.figures;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.load.keys.ZipfKeys;
 
 /** Posts events with {@code wrk}, one request at a time on each connection. */
-record RestLoad(String address, int connections, int eventsPerRequest) {
+record RestLoad(Endpoint server, int connections, int eventsPerRequest) {
 
   private static final int PREPARED_EVENTS = 200_000;
 
@@ -24,7 +27,7 @@ record RestLoad(String address, int connections, int eventsPerRequest) {
       local requests, n = {}, 0
       function init(args)
         for body in io.lines(args[1]) do
-          requests[#requests + 1] = wrk.format("POST", nil, {["content-type"] = "application/json"}, body)
+          requests[#requests + 1] = wrk.format("POST", nil, wrk.headers, body)
         end
       end
       function request()
@@ -60,17 +63,19 @@ record RestLoad(String address, int connections, int eventsPerRequest) {
 
   private String wrk(Path script, Path bodies, Duration length)
       throws IOException, InterruptedException {
-    return ServerProcesses.run(
-        List.of(
+    List<String> command =
+        Lists.newArrayList(
             "wrk",
             "--threads=1",
             "--timeout=1m",
             "--connections=" + connections,
             "--duration=" + length.toSeconds(),
             "--script=" + script,
-            "http://" + address + "/v1/namespaces/default/events",
-            "--",
-            bodies.toString()));
+            "--header=content-type: application/json");
+    server.token().ifPresent(token -> command.add("--header=authorization: Bearer " + token));
+    Collections.addAll(
+        command, server.url("/v1/namespaces/default/events"), "--", bodies.toString());
+    return ServerProcesses.run(command);
   }
 
   /** Reads a report of {@code wrk}, whose rate includes rejected requests. */

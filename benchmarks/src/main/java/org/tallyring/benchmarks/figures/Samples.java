@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /** The samples of one layout and of its Redis counterpart. */
 final class Samples {
 
-  final ListMultimap<Workload, Sample> tallyring = ArrayListMultimap.create();
-  final ListMultimap<Workload, Sample> redis = ArrayListMultimap.create();
+  final ListMultimap<Load, Sample> tallyring = ArrayListMultimap.create();
+  final ListMultimap<Load, Sample> redis = ArrayListMultimap.create();
 
-  Figure.Comparison select(Workload workload, Function<Sample, @Nullable Double> value) {
+  Figure.Comparison select(Load workload, Function<Sample, @Nullable Double> value) {
     return new Figure.Comparison(
         values(tallyring.get(workload), value), values(redis.get(workload), value));
   }

@@ -21,9 +21,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.tallyring.client.channel.ShardChannels;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.GetTopologyRequest;
@@ -46,7 +43,7 @@ public final class GeneratedCluster implements AutoCloseable {
   }
 
   /** The default number of shards, and of bookies. */
-  private static final int SERVERS = 3;
+  private static final int DEFAULT_SERVERS = 3;
 
   private static final Duration BALANCE_LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 250;
@@ -58,13 +55,16 @@ public final class GeneratedCluster implements AutoCloseable {
   private static final int ZOOKEEPER_PORT_OFFSET = 20;
 
   private final Layout layout;
+  private final int size;
+  private final List<Integer> machines;
   private final Function<String, List<String>> commandPrefix;
   private final Path tally;
   private final Path configs;
   private final int port;
   private final ServerProcesses servers;
   private final ShardChannels channels =
-      new ShardChannels(address -> Grpc.newChannelBuilder(address, credentials().forChannel()));
+      new ShardChannels(
+          address -> Grpc.newChannelBuilder(address, endpoint().credentials().forChannel()));
   private final Map<String, Process> processes = new TreeMap<>();
 
   /**
@@ -81,6 +81,22 @@ public final class GeneratedCluster implements AutoCloseable {
       int port,
       Layout layout,
       Function<String, List<String>> commandPrefix) {
+    this(tally, logs, configs, port, layout, DEFAULT_SERVERS, commandPrefix);
+  }
+
+  private GeneratedCluster(
+      Path tally,
+      Path logs,
+      Path configs,
+      int port,
+      Layout layout,
+      int size,
+      Function<String, List<String>> commandPrefix) {
+    this.size = size;
+    machines =
+        layout == Layout.NODES
+            ? IntStream.rangeClosed(1, size).boxed().toList()
+            : layout.machines();
     this.layout = layout;
     this.commandPrefix = commandPrefix;
     this.tally = tally;
@@ -91,8 +107,19 @@ public final class GeneratedCluster implements AutoCloseable {
 
   /** Describes three nodes on 127.0.0.1 to 127.0.0.3, without starting them. */
   public static GeneratedCluster ofNodes(Path tally, Path directory, int port) {
+    return ofNodes(tally, directory, port, DEFAULT_SERVERS);
+  }
+
+  /** Describes this many nodes, from 127.0.0.1 on, without starting them. */
+  public static GeneratedCluster ofNodes(Path tally, Path directory, int port, int nodes) {
     return new GeneratedCluster(
-        tally, directory, directory.resolve("cluster"), port, Layout.NODES, name -> List.of());
+        tally,
+        directory,
+        directory.resolve("cluster"),
+        port,
+        Layout.NODES,
+        nodes,
+        name -> List.of());
   }
 
   /** The role in a process name such as {@code shard-1}. */
@@ -116,15 +143,9 @@ public final class GeneratedCluster implements AutoCloseable {
     return Optional.of(configs.resolve("security")).filter(Files::exists);
   }
 
-  /** The administrator's credentials. */
-  public Credentials credentials() {
-    return security()
-        .map(
-            files ->
-                Credentials.of(
-                    CertificateFiles.open(null, null, files.resolve("ca.pem")),
-                    ShownToken.in(files.resolve("admin.token"))))
-        .orElse(Credentials.NONE);
+  /** The first machine's aggregator. */
+  public Endpoint endpoint() {
+    return new Endpoint(aggregator(1), security());
   }
 
   /** Writes the configuration, unless it exists. */
@@ -133,7 +154,7 @@ public final class GeneratedCluster implements AutoCloseable {
         new ArrayList<>(
             List.of(tally.toString(), "init", "cluster", configs.toString(), "--port=" + port));
     if (layout != Layout.ONE_HOST) {
-      String hosts = layout.machines().stream().map(Layout::host).collect(Collectors.joining(","));
+      String hosts = machines.stream().map(Layout::host).collect(Collectors.joining(","));
       Collections.addAll(init, layout == Layout.NODES ? "--nodes" : "--hosts", hosts);
       if (!List.of(initOptions).contains("--secure")) {
         init.add("--no-secure");
@@ -145,12 +166,12 @@ public final class GeneratedCluster implements AutoCloseable {
     }
   }
 
-  /** Writes the configuration, unless it exists, and starts a cluster of the default size. */
+  /** Writes the configuration, unless it exists, and starts all of its servers. */
   public void start(String... initOptions) throws IOException, InterruptedException {
     init(initOptions);
     for (String role : layout.roles()) {
       start(
-          IntStream.rangeClosed(1, SERVERS)
+          IntStream.rangeClosed(1, size)
               .mapToObj(number -> role + "-" + number)
               .filter(name -> Files.exists(configs.resolve(name + ".conf")))
               .toList());
@@ -221,7 +242,7 @@ public final class GeneratedCluster implements AutoCloseable {
 
   /** The machines whose ZooKeeper server has this role. */
   public List<Integer> machines(ZooKeeperRole role) {
-    return layout.machines().stream()
+    return machines.stream()
         .filter(
             machine ->
                 zooKeeperStatus(machine).lines().anyMatch(("Mode: " + role)::equalsIgnoreCase))
@@ -248,9 +269,9 @@ public final class GeneratedCluster implements AutoCloseable {
 
   /** All aggregators, starting with that of this machine. */
   public List<String> aggregators(int first) {
-    List<Integer> machines = new ArrayList<>(layout.machines());
-    Collections.rotate(machines, 1 - first);
-    return machines.stream().map(this::aggregator).toList();
+    List<Integer> rotated = new ArrayList<>(machines);
+    Collections.rotate(rotated, 1 - first);
+    return rotated.stream().map(this::aggregator).toList();
   }
 
   public List<String> shards() {
@@ -269,8 +290,8 @@ public final class GeneratedCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until, in a cluster of the default size, all bookies are registered, all shards serve
-   * ranges, and no range moves.
+   * Waits until all initial bookies are registered, all initial shards serve ranges, and no range
+   * moves.
    */
   public void awaitBalanced() throws IOException, InterruptedException {
     long started = System.nanoTime();
@@ -294,7 +315,7 @@ public final class GeneratedCluster implements AutoCloseable {
   }
 
   private boolean isBalanced() {
-    return layout.machines().stream().allMatch(this::isBalanced);
+    return machines.stream().allMatch(this::isBalanced);
   }
 
   private boolean isBalanced(int machine) {
@@ -303,9 +324,9 @@ public final class GeneratedCluster implements AutoCloseable {
       List<RangeOwnership> ranges = topology.getRangesList();
       return !topology.getOutOfTouch()
           && ranges.stream().allMatch(GeneratedCluster::isSettled)
-          && ranges.stream().map(RangeOwnership::getOwner).distinct().count() == SERVERS
+          && ranges.stream().map(RangeOwnership::getOwner).distinct().count() == size
           && (security().isPresent() || zooKeeperStatus(machine).contains("Mode: "))
-          && writableBookies() == SERVERS;
+          && writableBookies() == size;
     } catch (StatusRuntimeException unavailable) {
       return false;
     }

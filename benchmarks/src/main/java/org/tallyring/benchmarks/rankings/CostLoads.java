@@ -3,6 +3,8 @@ package org.tallyring.benchmarks.rankings;
 import static org.tallyring.benchmarks.rankings.Events.CLICKS;
 
 import com.google.common.util.concurrent.AsyncCallable;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
@@ -11,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -18,10 +21,11 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.rankings.Callers.Caller;
 import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
@@ -51,32 +55,18 @@ final class CostLoads implements AutoCloseable {
   private final NetworkLoop loop = NetworkLoop.start("stubs");
   private final List<ManagedChannel> channels;
 
-  /**
-   * @param cluster supplies the credentials, which are empty if it was not started
-   */
   CostLoads(
-      String address,
-      GeneratedCluster cluster,
-      Collection<Long> pids,
-      Events events,
-      Duration length,
-      Duration warmUp) {
+      Endpoint server, Collection<Long> pids, Events events, Duration length, Duration warmUp) {
     this.pids = pids;
     this.events = events;
     this.length = length;
     this.warmUp = warmUp;
-    TallyringClient.Builder builder = TallyringClient.builder().servers(address).namespace(SHOP);
-    client =
-        cluster
-            .security()
-            .map(
-                files ->
-                    builder.tls(files.resolve("ca.pem")).tokenFile(files.resolve("admin.token")))
-            .orElse(builder)
-            .build();
+    client = server.client().namespace(SHOP).build();
     channels =
         Stream.generate(
-                () -> NettyChannelBuilder.forTarget(address, cluster.credentials().forChannel()))
+                () ->
+                    NettyChannelBuilder.forTarget(
+                        server.address(), server.credentials().forChannel()))
             .map(channel -> loop.connect(channel).directExecutor().build())
             .limit(STUB_CALLERS)
             .toList();
@@ -96,6 +86,7 @@ final class CostLoads implements AutoCloseable {
       case RANK -> ofStubs(row, QueryServiceGrpc.getQueryMethod(), this::rankRequest);
       case RECORD -> ofStubs(row, CounterServiceGrpc.getRecordMethod(), this::recordRequest);
       case WRITES -> whileWriting(() -> whenWarm(row, this::pause).cores());
+      case MIXED -> whileWriting(() -> whenWarm(row, this::mixedCalls).cores());
       case IDLE -> {
         Uninterruptibles.sleepUninterruptibly(IDLE_DELAY);
         yield sample(row, this::pause).cores();
@@ -159,6 +150,36 @@ final class CostLoads implements AutoCloseable {
               return run.perSecond();
             });
     return warm.cores() * 1e6 / warm.rate();
+  }
+
+  /** Starts calls at the fixed rates of the row, and returns the rate at which they succeeded. */
+  private double mixedCalls() {
+    List<AsyncCallable<?>> second = new ArrayList<>();
+    addCalls(
+        second, CostRow.MIXED_COUNTS, CounterServiceGrpc.getGetCountsMethod(), this::countRequest);
+    addCalls(second, CostRow.MIXED_RANKS, QueryServiceGrpc.getQueryMethod(), this::rankRequest);
+    addCalls(
+        second, CostRow.MIXED_RECORDS, CounterServiceGrpc.getRecordMethod(), this::recordRequest);
+    Collections.shuffle(second);
+    List<ListenableFuture<?>> responses = new ArrayList<>();
+    long startedAt = System.nanoTime();
+    for (int i = 0; i < second.size() * length.toSeconds(); i++) {
+      long due = startedAt + TimeUnit.SECONDS.toNanos(i) / second.size();
+      LockSupport.parkNanos(due - System.nanoTime());
+      responses.add(Futures.submitAsync(second.get(i % second.size()), Runnable::run));
+    }
+    responses.forEach(Futures::getUnchecked);
+    return responses.size() * 1e9 / (System.nanoTime() - startedAt);
+  }
+
+  private <Q> void addCalls(
+      List<AsyncCallable<?>> calls,
+      int count,
+      MethodDescriptor<Q, ?> method,
+      Supplier<Q> requests) {
+    for (int i = 0; i < count; i++) {
+      calls.add(calling(channels.get(i % channels.size()), method, requests));
+    }
   }
 
   private static <Q, R> AsyncCallable<R> calling(

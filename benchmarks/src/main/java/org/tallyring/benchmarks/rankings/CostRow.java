@@ -8,10 +8,19 @@ enum CostRow {
   RANK("rank of a key, us", null),
   RECORD("`Record` of one increment, us", null),
   WRITES("1,000 labelled writes/s, cores", null),
+  MIXED(
+      "those writes, and %s counts/s, %s ranks/s and %s `Record` calls/s, cores"
+          .formatted(CostRow.MIXED_COUNTS, CostRow.MIXED_RANKS, CostRow.MIXED_RECORDS),
+      null),
   IDLE("no traffic, 12 s later, cores", null),
   CLIENT_COUNT("count", "ZSCORE"),
   CLIENT_RANK("rank", "ZREVRANK"),
   CLIENT_BOARDS("rank in one of 20 countries", "ZREVRANK");
+
+  // The calls per second of MIXED, which checks the sizing rule of docs/guides/scaling.md.
+  static final int MIXED_COUNTS = 600;
+  static final int MIXED_RANKS = 100;
+  static final int MIXED_RECORDS = 200;
 
   final String title;
 

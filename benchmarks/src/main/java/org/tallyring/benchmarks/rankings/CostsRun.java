@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
@@ -24,7 +25,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares what calls cost on three nodes with a standalone, and reads with Redis. */
+/** Compares what calls cost on three and five nodes with a standalone, and reads with Redis. */
 @Command(
     name = "benchmarks/run costs",
     showDefaultValues = true,
@@ -40,7 +41,8 @@ public final class CostsRun implements Callable<Integer> {
   private enum Servers {
     STANDALONE("Standalone"),
     NODES("Three nodes"),
-    SECURED("With TLS and tokens");
+    SECURED("With TLS and tokens"),
+    FIVE("Five nodes with TLS and tokens");
 
     final String title;
 
@@ -115,7 +117,8 @@ public final class CostsRun implements Callable<Integer> {
     int port = FreePorts.find(LAST_PORT_OFFSET);
     Duration length = Duration.ofSeconds(seconds);
     try (ServerProcesses single = new ServerProcesses(tally, directory);
-        GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port)) {
+        GeneratedCluster cluster =
+            GeneratedCluster.ofNodes(tally, directory, port, servers == Servers.FIVE ? 5 : 3)) {
       Runtime.getRuntime().addShutdownHook(new Thread(single::close));
       Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
       Collection<Long> pids = cluster.pids().values();
@@ -123,12 +126,16 @@ public final class CostsRun implements Callable<Integer> {
         List<String> options = List.of("--port=" + port, "--data=" + directory.resolve("data"));
         pids = List.of(single.start("standalone", options).pid());
       } else {
-        cluster.start(servers == Servers.SECURED ? new String[] {"--secure"} : new String[0]);
+        cluster.start(servers == Servers.NODES ? new String[0] : new String[] {"--secure"});
         cluster.awaitBalanced();
       }
       try (CostLoads loads =
           new CostLoads(
-              "127.0.0.1:" + port, cluster, pids, events, length, Duration.ofSeconds(warmUp))) {
+              new Endpoint("127.0.0.1:" + port, cluster.security()),
+              pids,
+              events,
+              length,
+              Duration.ofSeconds(warmUp))) {
         for (CostRow row : rows) {
           figures.put(row, servers, loads.measure(row));
           if (row.redisCommand != null) {

@@ -76,14 +76,8 @@ final class RedisRows {
         RespConnection connection = closer.register(redis.connect());
         calls.add(() -> connection.call(command, ALL_TIME, events.anyKey()));
       }
-      double[] rate = new double[1];
-      SteadyWrites.during(
-          count -> increment(writer, ALL_TIME, events, count),
-          () -> {
-            WaitingThreads.rate(calls, length.dividedBy(2));
-            rate[0] = WaitingThreads.rate(calls, length);
-          });
-      return rate[0];
+      return WaitingThreads.rateDuring(
+          count -> increment(writer, ALL_TIME, events, count), calls, length.dividedBy(2), length);
     }
   }
 

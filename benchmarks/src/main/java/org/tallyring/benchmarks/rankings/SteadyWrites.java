@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Sends 1,000 writes/s from its own thread, in bursts that keep the load generator cheap. */
-final class SteadyWrites {
+public final class SteadyWrites {
 
   /** Sends a number of writes. */
-  interface Writer {
+  public interface Writer {
     void send(int count) throws IOException;
   }
 

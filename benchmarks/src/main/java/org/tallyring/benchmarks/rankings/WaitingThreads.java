@@ -7,8 +7,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 
 /** Runs threads that each block for one call after another, as those of an application do. */
-final class WaitingThreads {
-  static final int COUNT = 50;
+public final class WaitingThreads {
+  public static final int COUNT = 50;
 
   private WaitingThreads() {}
 
@@ -19,6 +19,19 @@ final class WaitingThreads {
         calls.stream().map(call -> start(call, startedAt + length.toNanos())).toList();
     long total = threads.stream().mapToLong(Futures::getUnchecked).sum();
     return total * 1e9 / (System.nanoTime() - startedAt);
+  }
+
+  /** As {@link #rate}, during {@link SteadyWrites} and after a lead-in that is not measured. */
+  public static double rateDuring(
+      SteadyWrites.Writer writer, List<Callable<?>> calls, Duration leadIn, Duration length) {
+    double[] rate = new double[1];
+    SteadyWrites.during(
+        writer,
+        () -> {
+          rate(calls, leadIn);
+          rate[0] = rate(calls, length);
+        });
+    return rate[0];
   }
 
   private static FutureTask<Long> start(Callable<?> call, long endAt) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.load.CallStyle;
 import org.tallyring.load.Destination;
 import org.tallyring.load.LoadPlan;
@@ -211,7 +212,7 @@ public final class RedisComparison implements Callable<Integer> {
 
   private LoadReport tallyring(Scenario scenario) throws IOException, InterruptedException {
     try (StandaloneProcess cluster = StandaloneProcess.start(cluster())) {
-      Destination destination = scenario.destination(cluster.address(), connections);
+      Destination destination = scenario.destination(Endpoint.open(cluster.address()), connections);
       return new TallyringLoad(
               plan(scenario, true), destination, new ReadPlan(0, 0, 0, 1), false, false)
           .run(cluster.accounts(Credentials.NONE), progress);

@@ -107,6 +107,11 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
+  /** The sorted sets in which an increment counts. The last one has the counts of all time. */
+  public static List<String> sets() {
+    return Recipe.SETS;
+  }
+
   /** Opens a connection, which the caller closes. */
   public RespConnection connect() throws IOException {
     return RespConnection.to(port);

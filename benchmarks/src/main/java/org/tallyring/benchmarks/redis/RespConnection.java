@@ -12,6 +12,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.List;
+import java.util.StringJoiner;
 
 /**
  * A minimal RESP client for a Redis on loopback. Commands are buffered, and replies arrive in
@@ -88,22 +89,28 @@ public final class RespConnection implements Closeable {
   }
 
   /**
-   * Reads the next reply: a status, integer, bulk string or pair, or an error with its leading
-   * minus sign.
+   * Reads the next reply: a status, integer or bulk string, the elements of an array separated by
+   * spaces, or an error with its leading minus sign.
    *
-   * @throws IOException if the connection is lost, or the reply is another array
+   * @throws IOException if the connection is lost, or the reply has another type
    */
   String reply() throws IOException {
     String line = line();
-    if (line.equals("*2")) {
-      return reply() + " " + reply();
-    }
     return switch (line.charAt(0)) {
       case '+', ':' -> line.substring(1);
       case '-' -> line;
       case '$' -> bulk(Integer.parseInt(line.substring(1)));
-      default -> throw new IOException("reply: " + line + " (expected: a scalar or a pair)");
+      case '*' -> array(Integer.parseInt(line.substring(1)));
+      default -> throw new IOException("reply: " + line + " (expected: a scalar or an array)");
     };
+  }
+
+  private String array(int length) throws IOException {
+    StringJoiner elements = new StringJoiner(" ");
+    for (int i = 0; i < length; i++) {
+      elements.add(reply());
+    }
+    return elements.toString();
   }
 
   private String bulk(int length) throws IOException {

@@ -2,11 +2,11 @@ package org.tallyring.benchmarks.redis;
 
 import java.io.IOException;
 import java.util.List;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.redis.RedisServer.Fsync;
 import org.tallyring.load.CallStyle;
 import org.tallyring.load.Clock;
 import org.tallyring.load.Destination;
-import org.tallyring.load.LoadCredentials;
 import org.tallyring.load.LoadPlan;
 import org.tallyring.load.LoadReport;
 import org.tallyring.load.LoadRun;
@@ -54,11 +54,11 @@ public enum Scenario {
   }
 
   /** Describes the Tallyring side. */
-  public Destination destination(String address, int unaryConnections) {
+  public Destination destination(Endpoint server, int unaryConnections) {
     int connections = style == CallStyle.UNARY ? unaryConnections : 1;
     return new Destination(
-        address,
-        LoadCredentials.NOBODY,
+        server.address(),
+        server.loadCredentials(),
         "default",
         List.of("clicks"),
         connections,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.benchmarks.figures.Figure.Comparison;
+import org.tallyring.benchmarks.process.Endpoint;
 
 final class ReportTest {
 
@@ -25,8 +26,8 @@ final class ReportTest {
   void theTableHasMediansRatiosAndTheLargestSpread() {
     assertThat(new Report("Setup.", List.of(WRITES, READS)).markdown().lines().skip(2))
         .containsExactly(
-            "| Writes | 1,230,000/s | 12,300/s | 100 | 200/s | 2,000/s | 0.1 |",
-            "| Reads | 0.65 ms |  |  | 12 ms |  |  |",
+            "| Writes | 200/s | 2,000/s | 0.1 | 1,230,000/s | 12,300/s | 100 |",
+            "| Reads | 12 ms |  |  | 0.65 ms |  |  |",
             "",
             "Setup. The runs of one throughput figure differ by a factor of up to 9.0.");
   }
@@ -45,7 +46,7 @@ final class ReportTest {
   @Test
   void barsGrowFromParityByTheLogarithmOfTheRatio() {
     assertThat(RatioChart.svg(List.of(WRITES, READS)))
-        .contains("<rect x='530' y='76' width='180'", "<rect x='440' y='93' width='90'")
+        .contains("<rect x='530' y='93' width='180'", "<rect x='440' y='76' width='90'")
         .doesNotContain("Reads");
   }
 
@@ -58,7 +59,7 @@ final class ReportTest {
           Non-2xx or 3xx responses: 100
         Requests/sec:    100.00
         """;
-    assertThat(new RestLoad("127.0.0.1:7070", 50, 10).parse(wrk))
+    assertThat(new RestLoad(Endpoint.open("127.0.0.1:7070"), 50, 10).parse(wrk))
         .isEqualTo(new Sample(750, null, null, null, 103));
   }
 }

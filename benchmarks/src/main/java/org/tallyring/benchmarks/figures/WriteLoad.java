@@ -2,6 +2,7 @@ package org.tallyring.benchmarks.figures;
 
 import java.io.IOException;
 import java.time.Duration;
+import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.redis.RedisServer;
 import org.tallyring.benchmarks.redis.Scenario;
 import org.tallyring.load.LoadPlan;
@@ -12,8 +13,8 @@ import org.tallyring.load.ServerFigures;
 import org.tallyring.load.TallyringLoad;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** A load on Tallyring and its counterpart on Redis, in the order of a run. */
-enum Workload {
+/** The ways to write, in the order of a run. */
+enum WriteLoad implements Load {
   BATCHES(Scenario.PIPELINED_ALWAYS, 1),
   REST_BATCHES(Scenario.PIPELINED_ALWAYS, 50),
   CALLERS(Scenario.CALLERS_ALWAYS, 50),
@@ -23,10 +24,6 @@ enum Workload {
   /** Last, so that no request that {@code wrk} abandoned delays a read. */
   READS(Scenario.PIPELINED_ALWAYS, 1);
 
-  /** The keys that each system holds. */
-  static final int KEYS = 1_000_000;
-
-  private static final double SKEW = 1;
   private static final int SAMPLING = 100;
   private static final int EVENTS_PER_REST_BATCH = 1_000;
   private static final int INCREMENTS_PER_SECOND_DURING_READS = 100_000;
@@ -34,39 +31,40 @@ enum Workload {
   private static final ReadPlan NO_READS = new ReadPlan(0, 0, 0, 1);
   private static final LoadWatcher SILENT = new LoadProgress(false, System.err);
 
-  /** Not measured, because each sample starts a new client. */
-  private static final Duration LEAD_IN = Duration.ofSeconds(1);
-
   private final Scenario scenario;
   private final int concurrency;
 
-  Workload(Scenario scenario, int concurrency) {
+  WriteLoad(Scenario scenario, int concurrency) {
     this.scenario = scenario;
     this.concurrency = concurrency;
   }
 
   /** Counts every key once. */
-  static void fill(String address) throws InterruptedException {
-    BATCHES.overGrpc(address, BATCHES.plan(LEAD_IN, true));
+  static void fill(Endpoint server) throws InterruptedException {
+    BATCHES.overGrpc(server, BATCHES.plan(LEAD_IN, true));
   }
 
-  Sample onTallyring(String address, Duration length) throws IOException, InterruptedException {
+  @Override
+  public Sample onTallyring(Endpoint server, Duration length)
+      throws IOException, InterruptedException {
     if (this != REST_EVENTS && this != REST_BATCHES) {
-      return overGrpc(address, plan(length, false));
+      return overGrpc(server, plan(length, false));
     }
-    return new RestLoad(address, concurrency, this == REST_EVENTS ? 1 : EVENTS_PER_REST_BATCH)
+    return new RestLoad(server, concurrency, this == REST_EVENTS ? 1 : EVENTS_PER_REST_BATCH)
         .run(new ZipfKeys(KEYS, SKEW), length);
   }
 
-  Sample onRedis(RedisServer server, Duration length) throws IOException, InterruptedException {
+  @Override
+  public Sample onRedis(RedisServer server, Duration length)
+      throws IOException, InterruptedException {
     return Sample.of(scenario.run(server, plan(length, false), concurrency, SILENT));
   }
 
-  private Sample overGrpc(String address, LoadPlan plan) throws InterruptedException {
+  private Sample overGrpc(Endpoint server, LoadPlan plan) throws InterruptedException {
     return Sample.of(
         new TallyringLoad(
                 plan,
-                scenario.destination(address, concurrency),
+                scenario.destination(server, concurrency),
                 this == READS ? TOP_100 : NO_READS,
                 false,
                 false)

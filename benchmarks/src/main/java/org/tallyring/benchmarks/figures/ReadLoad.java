@@ -1,0 +1,99 @@
+package org.tallyring.benchmarks.figures;
+
+import com.google.common.collect.Iterables;
+import com.google.common.io.Closer;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import org.tallyring.benchmarks.process.Endpoint;
+import org.tallyring.benchmarks.rankings.WaitingThreads;
+import org.tallyring.benchmarks.redis.RedisServer;
+import org.tallyring.benchmarks.redis.RespConnection;
+import org.tallyring.client.Query;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.WindowSelection;
+import org.tallyring.load.keys.ZipfKeys;
+
+/**
+ * Threads that each wait for one read of the all-time counts after another, during steady writes.
+ */
+enum ReadLoad implements Load {
+  COUNT,
+  RANK,
+  TOP;
+
+  private static final String METRIC = "clicks";
+  private static final int TOP_K = 100;
+  private static final ZipfKeys DISTRIBUTION = new ZipfKeys(KEYS, SKEW);
+
+  @Override
+  public Sample onTallyring(Endpoint server, Duration length) {
+    try (TallyringClient client = server.client().build()) {
+      Callable<?> read = () -> read(client);
+      double rate =
+          WaitingThreads.rateDuring(
+              count -> record(client, count),
+              Collections.nCopies(WaitingThreads.COUNT, read),
+              LEAD_IN,
+              length);
+      client.flush();
+      return new Sample(
+          rate, null, null, null, client.totals().failed() + client.totals().inDoubt());
+    }
+  }
+
+  private Object read(TallyringClient client) {
+    return switch (this) {
+      case COUNT -> client.count(METRIC, anyKey());
+      case RANK -> client.query(Query.of(METRIC).rankOf(anyKey(), 0));
+      case TOP -> client.topK(METRIC, WindowSelection.allTime(), TOP_K);
+    };
+  }
+
+  private String read(RespConnection redis) throws IOException {
+    String allTime = Iterables.getLast(RedisServer.sets());
+    return switch (this) {
+      case COUNT -> redis.call("ZSCORE", allTime, anyKey());
+      case RANK -> redis.call("ZREVRANK", allTime, anyKey());
+      case TOP -> redis.call("ZREVRANGE", allTime, "0", Integer.toString(TOP_K - 1), "WITHSCORES");
+    };
+  }
+
+  private static void record(TallyringClient client, int count) {
+    for (int i = 0; i < count; i++) {
+      client.record(METRIC, anyKey());
+    }
+  }
+
+  @Override
+  public Sample onRedis(RedisServer server, Duration length) throws IOException {
+    try (Closer closer = Closer.create()) {
+      RespConnection writer = closer.register(server.connect());
+      List<Callable<?>> reads = new ArrayList<>();
+      for (int i = 0; i < WaitingThreads.COUNT; i++) {
+        RespConnection connection = closer.register(server.connect());
+        reads.add(() -> read(connection));
+      }
+      double rate =
+          WaitingThreads.rateDuring(count -> increment(writer, count), reads, LEAD_IN, length);
+      return new Sample(rate, null, null, null, 0);
+    }
+  }
+
+  private static void increment(RespConnection redis, int count) throws IOException {
+    List<String[]> commands = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String key = anyKey();
+      RedisServer.sets().forEach(set -> commands.add(new String[] {"ZINCRBY", set, "1", key}));
+    }
+    redis.pipeline(commands);
+  }
+
+  private static String anyKey() {
+    return ZipfKeys.key(DISTRIBUTION.choose(ThreadLocalRandom.current()));
+  }
+}
