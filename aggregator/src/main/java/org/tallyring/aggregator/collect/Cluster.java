@@ -19,8 +19,7 @@ public interface Cluster {
    * Returns a channel to a shard, which connects on the first call. Its calls fail with UNAVAILABLE
    * when the shard drops out of the topology, except for long admin operations.
    *
-   * <p>A new call throws {@link IllegalStateException} if the cluster is closed, and {@link
-   * IllegalArgumentException} if the address is malformed.
+   * <p>A new call throws {@link IllegalArgumentException} if the address is malformed.
    */
   Channel channel(String address);
 

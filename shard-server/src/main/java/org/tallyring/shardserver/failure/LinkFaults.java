@@ -83,8 +83,17 @@ public final class LinkFaults {
 
   private Stream<Report> confirmedLinks() {
     return reports.stream()
-        .filter(Report::isConfirmed)
+        .filter(report -> report.isConfirmed() || hasMoved(report))
         .filter(report -> !report.mutual || report.reporter.compareTo(report.peer) < 0);
+  }
+
+  /**
+   * Whether a shard that was just cut from one peer is silent towards another. It may be unable to
+   * confirm that, because the cut also separates it from ZooKeeper's leader.
+   */
+  private boolean hasMoved(Report report) {
+    return report.kind == LinkFault.Kind.KIND_SILENT
+        && earlierLinks(report.peer, List.of(report)) > 0;
   }
 
   /**

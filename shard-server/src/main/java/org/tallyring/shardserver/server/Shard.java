@@ -280,6 +280,10 @@ public final class Shard implements AutoCloseable {
     if (!isConnected() && monitor.reachesNoPeer()) {
       return ShardHealth.ISOLATED;
     }
+    // A load balancer would otherwise return to a flapping node between its outages.
+    if (hasJoined() && controller.onProbation().containsKey(id)) {
+      return ShardHealth.ON_PROBATION;
+    }
     if (!servesItsShare(view())) {
       return view().assignment().value().getOwnersCount() == 0
           ? ShardHealth.UNASSIGNED
@@ -311,8 +315,12 @@ public final class Shard implements AutoCloseable {
    * ranges.
    */
   public boolean isReady() {
+    return hasJoined() && health().isServing();
+  }
+
+  private boolean hasJoined() {
     MemberLifecycle started = lifecycle;
-    return started != null && started.hasJoined() && health().isServing();
+    return started != null && started.hasJoined();
   }
 
   boolean isConnected() {

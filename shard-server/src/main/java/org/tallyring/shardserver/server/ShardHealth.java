@@ -27,6 +27,10 @@ public enum ShardHealth implements Health {
   ISOLATED(
       "not serving: this shard reaches neither ZooKeeper nor another shard; check the network"),
 
+  /** Has counted as failed, and has not been sound for long enough to get ranges again. */
+  ON_PROBATION(
+      "not serving: this shard has just failed, and gets ranges again once it stays reachable; see tally status"),
+
   /** The cluster has no assignment. */
   UNASSIGNED("not serving: the controller has not assigned the ranges yet"),
   /** Some assigned range is not served. */
@@ -61,6 +65,6 @@ public enum ShardHealth implements Health {
 
   /** Whether the network keeps the shard's machine from serving clients. */
   public boolean isCutOff() {
-    return this == UNREACHABLE || this == ISOLATED;
+    return this == UNREACHABLE || this == ISOLATED || this == ON_PROBATION;
   }
 }

@@ -81,6 +81,17 @@ final class LinkFaultsTest {
   }
 
   @Test
+  void aCutThatHasMovedNeedsNoConfirmation() {
+    shard('a');
+    shard('b');
+    shard('c').addLinkFaultsBuilder().setIncarnation('a').setKind(Kind.KIND_SILENT);
+    shard('a').addRecentlyCutFrom("c");
+    assertThat(unfit()).as("if only this link was cut before").isEmpty();
+    shard('a').addRecentlyCutFrom("b");
+    assertThat(unfit()).containsExactly("a");
+  }
+
+  @Test
   void brokenLinksNeverMakeHalfOfTheShardsUnfit() {
     cut('a', 'b');
     assertThat(unfit()).isEmpty();

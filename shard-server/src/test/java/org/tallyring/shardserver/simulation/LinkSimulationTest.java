@@ -110,6 +110,24 @@ final class LinkSimulationTest {
   }
 
   @Test
+  void aFlappingShardIsNotReadyBetweenItsOutages() {
+    run(
+        3,
+        run -> {
+          List<SimulatedShard> peers = new ArrayList<>(run.cluster.running());
+          SimulatedShard flapping = peers.remove(0);
+          run.inject(Fault.FLAPPING, flapping, peers);
+          run.timeline.runFor(ofSeconds(6));
+          for (int check = 0; check < 24; check++) {
+            run.timeline.runFor(ofMillis(500));
+            assertThat(flapping.shard.isReady()).as("check %d", check).isFalse();
+          }
+          run.timeline.runUntil(
+              flapping.shard::isReady, FAULT.multipliedBy(2), () -> "it is still not ready");
+        });
+  }
+
+  @Test
   void aHandOffToAShardThatLosesZooKeeperDoesNotWaitForItsSession() {
     run(3, Run::abandonHandOff);
   }
