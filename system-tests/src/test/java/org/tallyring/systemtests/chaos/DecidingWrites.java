@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
@@ -45,6 +46,9 @@ public final class DecidingWrites implements AutoCloseable {
   private static final int USERS = 20;
   private static final long PAUSE_MILLIS = 50;
 
+  /** On saturated cores, an unbounded backlog would grow until its writes miss their deadline. */
+  private static final int MAX_ROUNDS_IN_FLIGHT = 200;
+
   /** Longer than any fault. */
   private static final Duration DEADLINE = Duration.ofMinutes(5);
 
@@ -56,6 +60,7 @@ public final class DecidingWrites implements AutoCloseable {
   private final ScheduledFuture<?> running;
   private final Differences differences = new Differences();
 
+  private final Semaphore rounds = new Semaphore(MAX_ROUNDS_IN_FLIGHT);
   private volatile boolean suspended;
 
   // Confined to the thread.
@@ -101,9 +106,13 @@ public final class DecidingWrites implements AutoCloseable {
   }
 
   private void send() {
-    if (suspended) {
-      return;
+    if (!suspended && rounds.tryAcquire()) {
+      sendRound();
+      var unused = outcomes.thenRun(rounds::release);
     }
+  }
+
+  private void sendRound() {
     if (random.nextInt(100) == 0 && deletion.isDone()) {
       removeScore();
     }
