@@ -26,6 +26,9 @@ public interface Cluster {
   /** Reports that the topology may be stale, because one of its shards is unreachable. */
   void doubt();
 
+  /** Probes the shards, and fails the calls to those that stay silent while others respond. */
+  default void abortCallsToSilentShards() {}
+
   /** A subscription to topology changes. */
   interface Watch extends AutoCloseable {
 

@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -15,6 +16,9 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 
 /** Discovers the cluster through the addresses of seed shards. Thread-safe. */
 public final class SeededCluster implements Cluster, AutoCloseable {
+
+  /** Long enough for a probe to time out. */
+  private static final Duration PROBING = Duration.ofSeconds(2);
 
   private final EventLoop loop;
   private final ShardChannels channels;
@@ -88,6 +92,20 @@ public final class SeededCluster implements Cluster, AutoCloseable {
   @Override
   public void doubt() {
     feed.resubscribe();
+  }
+
+  @Override
+  public void abortCallsToSilentShards() {
+    loop.execute(
+        () -> {
+          List<String> shards = List.copyOf(snapshot.addresses().values());
+          long endsAt = loop.nanoTime() + PROBING.toNanos();
+          for (String shard : shards) {
+            feed.reachability()
+                .monitor(
+                    shard, shards, () -> loop.nanoTime() - endsAt < 0, () -> channels.abort(shard));
+          }
+        });
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +61,7 @@ public final class ShardCalls {
    */
   private final Set<String> unreachableAddresses = ConcurrentHashMap.newKeySet();
 
-  /** The shards that have had no successful call since one timed out or could not connect. */
+  /** The shards that have had no successful call since one got no response. */
   private final Set<String> silentAddresses = ConcurrentHashMap.newKeySet();
 
   /**
@@ -77,10 +78,17 @@ public final class ShardCalls {
   public void addInProcessShard(String address, InProcessShard shard) {
     inProcessShards.put(address, shard);
     unreachableAddresses.remove(address);
+    AtomicBoolean wasLive = new AtomicBoolean(true);
     cluster.watch(
         topology -> {
-          if (!topology.addresses().containsValue(address)) {
+          boolean live = topology.addresses().containsValue(address);
+          if (!live) {
             shard.disconnect();
+          }
+          if (wasLive.getAndSet(live) && !live) {
+            // The cause may be a cut link to a shard that stays live. Calls would wait on that
+            // link.
+            cluster.abortCallsToSilentShards();
           }
         });
   }
@@ -143,6 +151,7 @@ public final class ShardCalls {
                 silentAddresses.remove(address);
               } else if (!future.isCancelled()
                   && (!departure.wasPossible()
+                      || future.isInDoubt()
                       || Status.fromThrowable(failure).getCode()
                           == Status.Code.DEADLINE_EXCEEDED)) {
                 silentAddresses.add(address);

@@ -8,6 +8,9 @@ import static org.tallyring.testkit.Waits.TIMEOUT;
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
 import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -24,6 +27,7 @@ import org.tallyring.aggregator.fake.TcpShards;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -243,6 +247,58 @@ final class ShardCallsTest {
       assertThat(snapshot).succeedsWithin(TIMEOUT);
     } finally {
       paused.shutdownNow();
+    }
+  }
+
+  @Test
+  void leavesASilentShardWhenTheShardOfThisProcessFails() throws Exception {
+    CountDownLatch recording = new CountDownLatch(1);
+    Server cutOff =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(
+                new CounterServiceGrpc.CounterServiceImplBase() {
+                  @Override
+                  public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
+                    recording.countDown();
+                  }
+                })
+            .addService(
+                new HealthGrpc.HealthImplBase() {
+                  @Override
+                  public void check(
+                      HealthCheckRequest request, StreamObserver<HealthCheckResponse> call) {}
+                })
+            .build()
+            .start();
+    String address = "127.0.0.1:" + cutOff.getPort();
+    String local = "127.0.0.1:1";
+    FakeShards shards =
+        new FakeShards(
+            new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2", "shard-3");
+    try (TcpShards servers = new TcpShards(shards, "shard-1");
+        EventLoop loop = NetworkLoop.start("shard-calls-test");
+        SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
+      shards.join("shard-2", address);
+      shards.join("shard-3", local);
+      await().until(() -> cluster.topology().addresses().size() == 3);
+      ShardCalls calls = new ShardCalls(cluster, loop);
+      calls.addInProcessShard(
+          local, new InProcessShard(DirectMethods.NONE, loop, () -> Runnable::run));
+      CompletableFuture<RecordResponse> record =
+          calls.toAny(
+              CounterServiceGrpc.getRecordMethod(),
+              RecordRequest.getDefaultInstance(),
+              TIMEOUT,
+              Retry.SAFE,
+              address);
+      recording.await();
+
+      shards.leave("shard-3");
+
+      assertThat(record).succeedsWithin(TIMEOUT);
+      await().until(() -> calls.isSilent(address));
+    } finally {
+      cutOff.shutdownNow();
     }
   }
 
