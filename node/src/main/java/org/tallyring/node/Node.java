@@ -82,7 +82,8 @@ public final class Node implements AutoCloseable {
     awaitUnlessFailed(storage::isConnected);
     connected.complete(null);
     servers.closeOnStop(this::awaitStoppingBookies);
-    StartRetry retry = new StartRetry(storage::isConnected, this::awaitUnlessFailed);
+    StartRetry retry =
+        new StartRetry(storage::staysConnected, () -> awaitUnlessFailed(storage::isConnected));
     retry.run(() -> servers.startBookie(bookie));
     await(storage::allBookiesRun, START_GRACE);
     Coordination coordination = retry.run(() -> servers.connect(shardSettings.coordination()));

@@ -2,7 +2,6 @@ package org.tallyring.node;
 
 import com.google.common.base.Throwables;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.zookeeper.KeeperException.ConnectionLossException;
 import org.apache.zookeeper.KeeperException.SessionExpiredException;
@@ -13,24 +12,25 @@ import org.slf4j.LoggerFactory;
  * Retries a step of a node's start that a ZooKeeper outage has interrupted. The node must not exit
  * then, because the others may need its vote to end the outage.
  *
- * @param connected whether the node reaches ZooKeeper
- * @param await blocks until a condition holds
+ * @param staysConnected starts a check that the node has reached ZooKeeper without interruption
+ * @param awaitConnected blocks until the node reaches ZooKeeper
  */
-record StartRetry(BooleanSupplier connected, Consumer<BooleanSupplier> await) {
+record StartRetry(Supplier<BooleanSupplier> staysConnected, Runnable awaitConnected) {
 
   private static final Logger log = LoggerFactory.getLogger(StartRetry.class);
 
   /** Runs a step that leaves nothing behind if it fails. */
   <T> T run(Supplier<T> step) {
     while (true) {
+      BooleanSupplier uninterrupted = staysConnected.get();
       try {
         return step.get();
       } catch (RuntimeException e) {
-        if (connected.getAsBoolean() && !isConnectionLoss(e)) {
+        if (uninterrupted.getAsBoolean() && !isConnectionLoss(e)) {
           throw e;
         }
         log.warn("Lost ZooKeeper during the start; waiting for it: {}", e.getMessage());
-        await.accept(connected);
+        awaitConnected.run();
       }
     }
   }

@@ -1,6 +1,8 @@
 package org.tallyring.node;
 
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryNTimes;
@@ -17,6 +19,7 @@ final class StorageProbe implements AutoCloseable {
   private static final String WRITABLE = "/ledgers/available";
 
   private final CuratorFramework client;
+  private final AtomicLong stateChanges = new AtomicLong();
 
   StorageProbe(CoordinationSettings settings) {
     client =
@@ -30,7 +33,16 @@ final class StorageProbe implements AutoCloseable {
             .retryPolicy(new RetryNTimes(0, 0))
             .ensembleTracker(false)
             .build();
+    client
+        .getConnectionStateListenable()
+        .addListener((same, state) -> stateChanges.incrementAndGet());
     client.start();
+  }
+
+  /** Returns a check that the connection to ZooKeeper has lasted ever since this call. */
+  BooleanSupplier staysConnected() {
+    long before = stateChanges.get();
+    return () -> isConnected() && stateChanges.get() == before;
   }
 
   boolean isConnected() {

@@ -16,8 +16,8 @@ final class StartRetryTest {
   private int waits;
   private final StartRetry retry =
       new StartRetry(
-          () -> connected,
-          condition -> {
+          () -> () -> connected,
+          () -> {
             waits++;
             connected = true;
           });

@@ -164,7 +164,7 @@ record ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdm
           "cause",
           topology.isKnown()
               ? "no shard returns a range; check tally shards and tally ranges"
-              : "no shard has responded yet; check aggregator.seeds");
+              : "no shard has responded yet; check that the shards run and reach ZooKeeper, and on a separate aggregator check aggregator.seeds");
     }
     document.put("shards", topology.addresses().size());
     document.put("ranges_total", coverage.rangesTotal());

@@ -132,7 +132,6 @@ public final class ShardChannels implements AutoCloseable {
   /** Cancels all calls and closes all channels, waiting briefly for each to terminate. */
   @Override
   public void close() {
-
     List<ManagedChannel> open = new ArrayList<>(channels.close());
     open.addAll(lastingChannels.close());
     try {

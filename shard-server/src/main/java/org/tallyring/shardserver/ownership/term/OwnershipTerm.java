@@ -498,7 +498,7 @@ public final class OwnershipTerm {
     }
     if (state == RangeState.RECOVERING && openFailure != null) {
       log.warn(
-          "range {}: cannot open its journal, and retries; if this lasts, see `tally bookies`, or restore a backup if its data is gone ({})",
+          "range {}: cannot open its journal, and retries; if this lasts, see `tally status`. Restore a backup only if `tally bookies` shows that its data is gone ({})",
           rangeId,
           getRootCause(cause).toString());
     } else if (wasOpening || cause instanceof JournalLostException) {
