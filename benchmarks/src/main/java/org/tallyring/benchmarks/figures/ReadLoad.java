@@ -1,6 +1,5 @@
 package org.tallyring.benchmarks.figures;
 
-import com.google.common.collect.Iterables;
 import com.google.common.io.Closer;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,7 +54,7 @@ enum ReadLoad implements Load {
   }
 
   private String read(RespConnection redis) throws IOException {
-    String allTime = Iterables.getLast(RedisServer.sets());
+    String allTime = RedisServer.sets().get(RedisServer.sets().size() - 1);
     return switch (this) {
       case COUNT -> redis.call("ZSCORE", allTime, anyKey());
       case RANK -> redis.call("ZREVRANK", allTime, anyKey());
