@@ -51,8 +51,12 @@ public final class CostsRun implements Callable<Integer> {
     }
   }
 
-  @Option(names = "--servers", split = ",", description = "The columns.")
-  private List<Servers> columns = new ArrayList<>(List.of(Servers.values()));
+  @Option(
+      names = "--servers",
+      split = ",",
+      description = "The columns. five needs more than two cores.")
+  private List<Servers> columns =
+      new ArrayList<>(List.of(Servers.STANDALONE, Servers.NODES, Servers.SECURED));
 
   @Option(names = "--rows", split = ",", description = "The rows, in order.")
   private List<CostRow> rows = new ArrayList<>(List.of(CostRow.values()));
