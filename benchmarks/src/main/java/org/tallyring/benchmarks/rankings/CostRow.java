@@ -17,7 +17,7 @@ enum CostRow {
   CLIENT_RANK("rank", "ZREVRANK"),
   CLIENT_BOARDS("rank in one of 20 countries", "ZREVRANK");
 
-  // The calls per second of MIXED, which checks the sizing rule of docs/guides/scaling.md.
+  // The calls per second of MIXED.
   static final int MIXED_COUNTS = 600;
   static final int MIXED_RANKS = 100;
   static final int MIXED_RECORDS = 200;
