@@ -175,6 +175,7 @@ public final class RequestChecks {
   }
 
   private static void checkCombinations(QueryRequest request) {
+    String ranks = request.getRanksOfCount() > 0 ? "ranks_of" : "rank_of";
     Map<String, Boolean> given = new HashMap<>();
     given.put("k", request.hasK());
     given.put("by", request.getByCount() > 0 || request.getRankKeys());
@@ -183,12 +184,12 @@ public final class RequestChecks {
     given.put("score", request.getScoreCount() > 0 || request.hasRatio());
     given.put("keys", request.getCountKeys());
     given.put("compare", isCompared(request));
-    given.put("rank_of", hasRanks(request));
+    given.put(ranks, hasRanks(request));
     given.put("page_size", isPaged(request));
     given.put("trending", request.hasTrend());
     given.put("cohorts", request.getCohorts());
     given.put("funnel", request.getFunnelCount() > 0);
-    exclude(given, "page_size", isPaged(request), "k", "step", "rank_of");
+    exclude(given, "page_size", isPaged(request), "k", "step", ranks);
     if (hasRankOfValue(request) && hasRanks(request)) {
       throw QueryErrors.conflict("value", "the rank of a key; name either a key or a label value");
     }
@@ -197,14 +198,14 @@ public final class RequestChecks {
       throw QueryErrors.invalid(
           "value", request.getRankOfValue(), "only together with by, which names its label");
     }
-    exclude(given, "top", request.getTopOverall(), "rank_of");
+    exclude(given, "top", request.getTopOverall(), ranks);
     if (request.hasStepLength() && request.getStep() != Window.WINDOW_BUCKET) {
       throw QueryErrors.conflict("step_length", "a step other than WINDOW_BUCKET");
     }
     exclude(given, "zeros", request.getZeros(), "trending", "cohorts", "funnel");
     exclude(given, "trending", request.hasTrend(), "step", "score", "compare");
-    exclude(given, "expected", request.getExpected(), "by", "score", "rank_of", "cohorts");
-    exclude(given, "anomalies", request.hasAnomalies(), "by", "score", "rank_of", "cohorts");
+    exclude(given, "expected", request.getExpected(), "by", "score", ranks, "cohorts");
+    exclude(given, "anomalies", request.hasAnomalies(), "by", "score", ranks, "cohorts");
     if (hasExpected(request)
         && request.getStep() != Window.WINDOW_HOUR
         && request.getStep() != Window.WINDOW_DAY) {
@@ -220,7 +221,7 @@ public final class RequestChecks {
         "score",
         "keys",
         "compare",
-        "rank_of",
+        ranks,
         "page_size",
         "trending");
     exclude(
@@ -233,7 +234,7 @@ public final class RequestChecks {
         "score",
         "keys",
         "compare",
-        "rank_of",
+        ranks,
         "page_size",
         "trending",
         "cohorts");

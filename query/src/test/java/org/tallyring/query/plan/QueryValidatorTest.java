@@ -42,6 +42,8 @@ final class QueryValidatorTest {
           where=sales=many                  | BAD_PARAMETER    | where: sales=many
           where=compared.sales>1            | BAD_PARAMETER    | only together with compare
           page_size=5&k=5                   | BAD_PARAMETER    | page_size
+          page_size=5&rank_of=a             | BAD_PARAMETER    | with rank_of
+          page_size=5&ranks_of=a&ranks_of=b | BAD_PARAMETER    | with ranks_of
           by=country,country                | BAD_PARAMETER    | each label once
           by=weekday&step=day               | BAD_PARAMETER    | by=weekday
           by=country,key&zeros=true         | BAD_PARAMETER    | zeros
