@@ -239,8 +239,9 @@ final class CliReference {
 
   private static String synopsis(CommandSpec command) {
     List<String> words = new ArrayList<>(List.of(command.qualifiedName()));
+    // An option that is shared with REST is checked by its parser, so only its help marks it.
     command.options().stream()
-        .filter(CliReference::isRequired)
+        .filter(option -> isRequired(option) || description(option).endsWith(" Required."))
         .forEach(option -> words.add(option.longestName() + " " + option.paramLabel()));
     if (!options(command).isEmpty()) {
       words.add("[OPTIONS]");
