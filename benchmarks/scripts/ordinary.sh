@@ -5,11 +5,11 @@
 #   benchmarks/run ordinary [--beside TALLY] [ROW...]
 #
 #   --beside TALLY   bin/tally of another build
-#   ROW              first-minute, 10000, 10000-async, 100000, single-calls, top-rate, cached-reads or rest.
-#                    All of them take about 20 minutes per build
+#   ROW              first-minute, 10000, 10000-async, 100000, single-calls, callers, top-rate, cached-reads or rest.
+#                    All of them take about 20 minutes per build. Repeat a row for several runs
 #
 # "rest" needs Linux, and the ports from TALLYRING_BENCH_PORT (17600) to twenty above it.
-all=(first-minute 10000 10000-async 100000 single-calls top-rate cached-reads rest)
+all=(first-minute 10000 10000-async 100000 single-calls callers top-rate cached-reads rest)
 
 refuse() {
   echo "run: $1" >&2
@@ -71,6 +71,7 @@ for row in "${rows[@]}"; do
       10000 | 100000) bench --rate "$row" --warm-up 90 --seconds 30 ;;
       10000-async) bench --rate 10000 --sampling 1 --warm-up 60 --seconds 20 ;;
       single-calls) bench --unary --connections 50 --keys 20000 --warm-up 60 --seconds 15 ;;
+      callers) bench --callers 50 --warm-up 60 --seconds 15 ;;
       top-rate) bench --fill --warm-up 60 --seconds 20 ;;
       cached-reads)
         report=$("$tally" bench --output json --fill --rate 1 --sampling 1 --readers 4 --warm-up 40 --seconds 10)
