@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -85,8 +86,8 @@ final class CostLoads implements AutoCloseable {
       case COUNT -> ofStubs(row, CounterServiceGrpc.getGetCountsMethod(), this::countRequest);
       case RANK -> ofStubs(row, QueryServiceGrpc.getQueryMethod(), this::rankRequest);
       case RECORD -> ofStubs(row, CounterServiceGrpc.getRecordMethod(), this::recordRequest);
-      case WRITES -> whileWriting(() -> whenWarm(row, this::pause).cores());
-      case MIXED -> whileWriting(() -> whenWarm(row, this::mixedCalls).cores());
+      case WRITES, MANY_WRITES, PACED_COUNTS, PACED_RANKS, PACED_RECORDS, MIXED, MIXED_WRITES ->
+          atRates(row, Objects.requireNonNull(row.rates));
       case IDLE -> {
         Uninterruptibles.sleepUninterruptibly(IDLE_DELAY);
         yield sample(row, this::pause).cores();
@@ -131,7 +132,8 @@ final class CostLoads implements AutoCloseable {
 
   private double ofClient(CostRow row, Callable<?> call) {
     List<Callable<?>> calls = Collections.nCopies(WaitingThreads.COUNT, call);
-    return whileWriting(() -> whenWarm(row, () -> WaitingThreads.rate(calls, length)).rate());
+    return whileWriting(
+        SteadyWrites.RATE, () -> whenWarm(row, () -> WaitingThreads.rate(calls, length)).rate());
   }
 
   private <Q> double ofStubs(CostRow row, MethodDescriptor<Q, ?> method, Supplier<Q> requests) {
@@ -152,14 +154,19 @@ final class CostLoads implements AutoCloseable {
     return warm.cores() * 1e6 / warm.rate();
   }
 
-  /** Starts calls at the fixed rates of the row, and returns the rate at which they succeeded. */
-  private double mixedCalls() {
+  private double atRates(CostRow row, Rates rates) {
+    return whileWriting(rates.writes(), () -> whenWarm(row, () -> pacedCalls(rates)).cores());
+  }
+
+  /** Starts the calls of the stubs on schedule, and returns the rate at which they succeeded. */
+  private double pacedCalls(Rates rates) {
     List<AsyncCallable<?>> second = new ArrayList<>();
-    addCalls(
-        second, CostRow.MIXED_COUNTS, CounterServiceGrpc.getGetCountsMethod(), this::countRequest);
-    addCalls(second, CostRow.MIXED_RANKS, QueryServiceGrpc.getQueryMethod(), this::rankRequest);
-    addCalls(
-        second, CostRow.MIXED_RECORDS, CounterServiceGrpc.getRecordMethod(), this::recordRequest);
+    addCalls(second, rates.counts(), CounterServiceGrpc.getGetCountsMethod(), this::countRequest);
+    addCalls(second, rates.ranks(), QueryServiceGrpc.getQueryMethod(), this::rankRequest);
+    addCalls(second, rates.records(), CounterServiceGrpc.getRecordMethod(), this::recordRequest);
+    if (second.isEmpty()) {
+      return pause();
+    }
     Collections.shuffle(second);
     List<ListenableFuture<?>> responses = new ArrayList<>();
     long startedAt = System.nanoTime();
@@ -195,10 +202,11 @@ final class CostLoads implements AutoCloseable {
     return 0;
   }
 
-  private double whileWriting(DoubleSupplier measurement) {
+  private double whileWriting(int rate, DoubleSupplier measurement) {
     double[] figure = new double[1];
     SteadyWrites.during(
-        count -> events.send(client, CLICKS, count), () -> figure[0] = measurement.getAsDouble());
+        count -> events.send(client, CLICKS, count * rate / SteadyWrites.RATE),
+        () -> figure[0] = measurement.getAsDouble());
     client.flush();
     if (client.totals().failed() + client.totals().inDoubt() > 0) {
       throw new IllegalStateException("writes failed: " + client.totals());

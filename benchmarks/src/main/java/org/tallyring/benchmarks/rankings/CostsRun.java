@@ -51,10 +51,7 @@ public final class CostsRun implements Callable<Integer> {
     }
   }
 
-  @Option(
-      names = "--servers",
-      split = ",",
-      description = "The columns. five needs more than two cores.")
+  @Option(names = "--servers", split = ",", description = "The columns. five saturates two cores.")
   private List<Servers> columns =
       new ArrayList<>(List.of(Servers.STANDALONE, Servers.NODES, Servers.SECURED));
 

@@ -14,6 +14,8 @@ public final class SteadyWrites {
     void send(int count) throws IOException;
   }
 
+  static final int RATE = 1_000;
+
   private static final int BURST = 50;
 
   private SteadyWrites() {}
@@ -26,7 +28,7 @@ public final class SteadyWrites {
             () -> {
               for (long due = System.nanoTime();
                   !done.get();
-                  due += TimeUnit.MILLISECONDS.toNanos(BURST)) {
+                  due += TimeUnit.SECONDS.toNanos(BURST) / RATE) {
                 TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
                 writer.send(BURST);
               }
