@@ -34,7 +34,7 @@ import org.tallyring.testkit.Tier;
 
 /**
  * Performs a rolling upgrade from the previous release under load from that release's clients, and
- * a rollback.
+ * a rollback. In the soak tier, the rollback is rolling and under that load too.
  */
 @Tag(Tier.CLUSTERS)
 final class UpgradeIT {
@@ -68,6 +68,13 @@ final class UpgradeIT {
         clients.printGap(name);
       }
       awaitVersion(cluster, System.getProperty("tally.version"));
+      if (Tier.isSoak()) {
+        for (String name : List.of("node-3", "node-2", "node-1")) {
+          cluster.rollBack(name, jar);
+          clients.printGap("rollback of " + name);
+        }
+        awaitVersion(cluster, PreviousRelease.VERSION);
+      }
       assertThat(clients.end()).as("exit code of the clients").isZero();
 
       // The previous release could not open a range that has the new format.

@@ -168,6 +168,13 @@ public final class ProcessCluster implements AutoCloseable {
     startAll();
   }
 
+  /** Restarts an upgraded node from the jar of an earlier release, and waits until it is ready. */
+  public void rollBack(String name, Path jar) {
+    stop(name);
+    releases.select(name, jar);
+    startAll();
+  }
+
   /** Sets whether the nodes of this build that start from now on hold the storage format. */
   public void holdFormat(boolean held) {
     releases.holdFormat(held);
