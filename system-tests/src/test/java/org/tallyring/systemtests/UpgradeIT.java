@@ -8,9 +8,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
@@ -44,6 +46,8 @@ final class UpgradeIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
+  // In the soak tier, each of the six restarts under load takes over a minute on two cores.
+  @Timeout(value = 25, unit = TimeUnit.MINUTES)
   @Test
   void everyIncrementCountsOnceThroughAnUpgradeARollbackAndTheFormatSwitch() throws IOException {
     Path jar = PreviousRelease.jar(processes);
