@@ -46,7 +46,7 @@ final class UpgradeIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  // In the soak tier, each of the six restarts under load takes over a minute on two cores.
+  // In the soak tier, each of the six restarts under load takes about a minute on two cores.
   @Timeout(value = 25, unit = TimeUnit.MINUTES)
   @Test
   void everyIncrementCountsOnceThroughAnUpgradeARollbackAndTheFormatSwitch() throws IOException {
