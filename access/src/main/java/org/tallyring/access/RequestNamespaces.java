@@ -8,7 +8,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamRequest;
 
 /** Extracts the namespaces that a request addresses. */
-final class RequestNamespaces {
+public final class RequestNamespaces {
 
   private RequestNamespaces() {}
 
@@ -24,6 +24,11 @@ final class RequestNamespaces {
     } else {
       namespace.accept(orFallback(ofField((Message) message), fallback));
     }
+  }
+
+  /** Returns the namespace of a unary request. */
+  public static String of(Object message) {
+    return orFallback(ofField((Message) message), Namespaces.DEFAULT);
   }
 
   private static String orFallback(String namespace, String fallback) {

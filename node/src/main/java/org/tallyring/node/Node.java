@@ -14,6 +14,7 @@ import java.util.function.Function;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.node.PeerProbe.Peer;
 import org.tallyring.node.zookeeper.ZooKeeperSettings;
@@ -68,6 +69,8 @@ public final class Node implements AutoCloseable {
     // During a repair, a rolling restart must not stop the node that has the other replica.
     servers.startAggregator(
         aggregator, () -> ready.isDone() && !stopping && !servers.isRepairing());
+    servers.warmUpConnections();
+    AdmissionControl.ofProcess().shareCallersWithOtherNodes();
     log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
     PeerProbe probe = servers.closeOnStop(new PeerProbe());
     servers.addCheck(probe::health);
@@ -92,6 +95,7 @@ public final class Node implements AutoCloseable {
     shard = servers.startShard(shardSettings, coordination, journals);
     servers.closeOnStop(
         () -> awaitStoppingShards(coordination.watch(), shardSettings.server().shardId()));
+    servers.aggregator().rejectWritesWhile(shard::isIsolated);
     probe.watch(ready, () -> shardsAndBookies(coordination.watch()));
     var unusedClose = ready.thenRun(probe::close);
     var unused = servers.connectAggregator().thenRun(this::checkReady);

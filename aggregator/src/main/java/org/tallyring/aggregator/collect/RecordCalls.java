@@ -2,15 +2,19 @@ package org.tallyring.aggregator.collect;
 
 import com.google.common.collect.Iterables;
 import io.grpc.Deadline;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 
@@ -26,14 +30,28 @@ public final class RecordCalls {
 
   private final Cluster cluster;
   private final ShardCalls calls;
+  private volatile BooleanSupplier isolated = () -> false;
 
   public RecordCalls(Cluster cluster, ShardCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
   }
 
+  /** Rejects unary writes while a condition holds, so that their senders can use another node. */
+  public void rejectWhile(BooleanSupplier isolated) {
+    this.isolated = isolated;
+  }
+
   /** Records a request. Once sent, it fails over to another shard only if it has a request id. */
   public CompletableFuture<RecordResponse> record(RecordRequest request, Duration timeout) {
+    if (isolated.getAsBoolean()) {
+      return CompletableFuture.failedFuture(
+          Errors.retryable(
+              Status.Code.UNAVAILABLE,
+              ErrorReason.ERROR_REASON_NOT_READY,
+              "this node reaches no other node, and has not started the write; retry at another node",
+              ShardCalls.RETRY_DELAY));
+    }
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     Retry retry = request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE;
     return ShardCalls.inOrder(

@@ -40,7 +40,8 @@ final class UnaryReply {
   /** Returns the timeout of the current call. Must run on the thread that handles the call. */
   static Duration timeout() {
     ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    long millis = context == null ? 0 : context.requestTimeoutMillis();
-    return millis <= 0 ? DEFAULT_TIMEOUT : Duration.ofMillis(millis);
+    return context == null || context.requestTimeoutMillis() <= 0
+        ? DEFAULT_TIMEOUT
+        : RequestTimeouts.remaining(context, context.requestTimeoutMillis());
   }
 }

@@ -140,7 +140,7 @@ public final class Queries {
         .thenCompose(this::plan)
         .thenCompose(
             plan ->
-                lookUp(plan)
+                lookUp(plan, abandoned)
                     .orElseGet(
                         () ->
                             freshRankings(plan)
@@ -186,7 +186,8 @@ public final class Queries {
             });
   }
 
-  private Optional<CompletableFuture<QueryResponse>> lookUp(QueryPlan plan) {
+  private Optional<CompletableFuture<QueryResponse>> lookUp(
+      QueryPlan plan, CompletableFuture<?> abandoned) {
     if (plan.request().getKeysCount() != 1 || plan.metric().getSampled()) {
       return Optional.empty();
     }
@@ -198,22 +199,32 @@ public final class Queries {
     return DirectLookups.counts(request)
         .map(
             lookup ->
-                callOwner(request, CounterServiceGrpc.getGetCountsMethod(), lookup)
+                callOwner(request, CounterServiceGrpc.getGetCountsMethod(), lookup, abandoned)
                     .thenApply(counts -> DirectLookups.result(request, counts)))
         .or(
             () ->
                 DirectLookups.series(request)
                     .map(
                         lookup ->
-                            callOwner(request, CounterServiceGrpc.getGetSeriesMethod(), lookup)
+                            callOwner(
+                                    request,
+                                    CounterServiceGrpc.getGetSeriesMethod(),
+                                    lookup,
+                                    abandoned)
                                 .thenApply(series -> DirectLookups.result(request, series))));
   }
 
   private <Q, R> CompletableFuture<R> callOwner(
-      QueryRequest request, MethodDescriptor<Q, R> method, Q lookup) {
+      QueryRequest request,
+      MethodDescriptor<Q, R> method,
+      Q lookup,
+      CompletableFuture<?> abandoned) {
     String owner =
         collected.topology().ownerAddress(request.getNamespace(), request.getKeys(0).toByteArray());
-    return calls.toAny(method, lookup, LOOKUP_TIMEOUT, ShardCalls.Retry.SAFE, owner);
+    CompletableFuture<R> call =
+        calls.toAny(method, lookup, LOOKUP_TIMEOUT, ShardCalls.Retry.SAFE, owner);
+    var unused = abandoned.thenRun(() -> call.cancel(false));
+    return call;
   }
 
   private CompletableFuture<QueryResponse> scan(

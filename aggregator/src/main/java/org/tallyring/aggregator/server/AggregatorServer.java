@@ -3,6 +3,7 @@ package org.tallyring.aggregator.server;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.ImmutableMap;
+import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
@@ -41,8 +42,10 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.web.http.EarlyRejections;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
@@ -96,6 +99,11 @@ public final class AggregatorServer implements AutoCloseable {
 
   private static final Logger logger = LoggerFactory.getLogger(AggregatorServer.class);
 
+  static {
+    // All aggregators of a process share these loops, which never stop.
+    CommonPools.workerGroup().forEach(AdmissionControl.ofProcess()::watch);
+  }
+
   private final AggregatorServices services;
   private final SettableHealthChecker health;
   private final GracefulShutdown shutdown;
@@ -117,6 +125,10 @@ public final class AggregatorServer implements AutoCloseable {
     OpenStreams streams = new OpenStreams();
     shutdown = new GracefulShutdown(streams);
     DeniedCallLog denials = new DeniedCallLog(security, config.clock());
+    NewConnections newConnections =
+        new NewConnections(
+            AdmissionControl.ofProcess().unreadConnections(),
+            AdmissionControl.ofProcess()::isShedding);
     ServerBuilder builder =
         serverBuilder(new InetSocketAddress(config.host(), config.port()), security)
             .blockingTaskExecutor(4)
@@ -134,6 +146,12 @@ public final class AggregatorServer implements AutoCloseable {
             .http2MaxResetFramesPerWindow(limits.maxResets(), ServerLimits.RESET_WINDOW_SECONDS)
             // Streams are unbounded; unary calls are limited by their message size.
             .maxRequestLength(0)
+            .childChannelPipelineCustomizer(
+                pipeline -> {
+                  newConnections.reachedLoop(pipeline.channel());
+                  EarlyRejections.install(
+                      pipeline, services.entrance(), security.certificates() != null);
+                })
             .service(
                 GrpcService.builder()
                     .addServices(services.grpcServices())
@@ -144,6 +162,7 @@ public final class AggregatorServer implements AutoCloseable {
                     // The last one runs first.
                     .intercept(
                         new ReflectionReadyDeferral(),
+                        services.admission(),
                         new AuthInterceptor(security.authenticator()),
                         new DeniedCallInterceptor(denials),
                         new TransportAttributes(),
@@ -299,6 +318,11 @@ public final class AggregatorServer implements AutoCloseable {
    */
   public void addInProcessShard(String address, DirectMethods methods) {
     services.addInProcessShard(address, methods);
+  }
+
+  /** Rejects writes at once while this machine reaches no other, and so no quorum of bookies. */
+  public void rejectWritesWhile(BooleanSupplier isolated) {
+    services.rejectWritesWhile(isolated);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

@@ -3,14 +3,19 @@ package org.tallyring.aggregator.server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.BindableService;
 import io.grpc.Grpc;
+import io.grpc.ServerInterceptor;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.tallyring.access.AuthorizationContext;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
+import org.tallyring.access.overload.AdmissionControl;
+import org.tallyring.access.overload.AdmissionInterceptor;
+import org.tallyring.access.overload.Entrance;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
@@ -66,6 +71,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final ForwardedAdminService admin;
   private final Queries queries;
   private final QueryWatches watches;
+  private final Entrance entrance;
 
   private AggregatorServices(AggregatorConfig config) {
     loop = NetworkLoop.start("tallyring-aggregator");
@@ -93,6 +99,12 @@ public final class AggregatorServices implements AutoCloseable {
             rankings,
             new CollectorMetrics(config.metrics(), collected, config.clock()),
             loop);
+    entrance =
+        new Entrance(
+            AdmissionControl.ofProcess(),
+            config.metrics(),
+            "aggregator",
+            name -> namespaces.resolve(name, ""));
     namespaces.start();
     collector.start();
 
@@ -127,13 +139,22 @@ public final class AggregatorServices implements AutoCloseable {
         DirectMethods.NONE
             .with(
                 CounterServiceGrpc.getGetCountsMethod(),
-                (request, deadline, cancelled) -> counter.counts(request))
+                entrance.guard(
+                    CounterServiceGrpc.getGetCountsMethod(),
+                    requestLoops::ofRequest,
+                    (request, deadline, cancelled) -> counter.counts(request)))
             .with(
                 TopKServiceGrpc.getGetRankMethod(),
-                (request, deadline, cancelled) -> topK.rank(request))
+                entrance.guard(
+                    TopKServiceGrpc.getGetRankMethod(),
+                    requestLoops::ofRequest,
+                    (request, deadline, cancelled) -> topK.rank(request)))
             .with(
                 QueryServiceGrpc.getQueryMethod(),
-                (request, deadline, cancelled) -> queries.run(request, Function.identity()));
+                entrance.guard(
+                    QueryServiceGrpc.getQueryMethod(),
+                    requestLoops::ofRequest,
+                    (request, deadline, cancelled) -> queries.run(request, Function.identity())));
     return List.of(
         new QueryService(queries, watches),
         topK,
@@ -141,6 +162,15 @@ public final class AggregatorServices implements AutoCloseable {
         new ReadRoundService(reads, AuthorizationContext::requireCarried, requestLoops::current),
         admin,
         new TopologyService(cluster));
+  }
+
+  /** Returns the interceptor that admits the calls of {@link #grpcServices}. */
+  ServerInterceptor admission() {
+    return new AdmissionInterceptor(entrance, requestLoops::ofRequest);
+  }
+
+  Entrance entrance() {
+    return entrance;
   }
 
   void addRest(
@@ -159,6 +189,7 @@ public final class AggregatorServices implements AutoCloseable {
         config.origins(),
         config.security().authenticator(),
         inFlight,
+        entrance,
         streams,
         denials);
   }
@@ -170,6 +201,10 @@ public final class AggregatorServices implements AutoCloseable {
 
   void addInProcessShard(String address, DirectMethods methods) {
     calls.addInProcessShard(address, new InProcessShard(methods, loop, requestLoops::current));
+  }
+
+  void rejectWritesWhile(BooleanSupplier isolated) {
+    writes.rejectWhile(isolated);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

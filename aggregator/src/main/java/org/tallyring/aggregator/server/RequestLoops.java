@@ -1,8 +1,10 @@
 package org.tallyring.aggregator.server;
 
 import com.linecorp.armeria.common.CommonPools;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.round.Scheduler;
@@ -35,6 +37,12 @@ final class RequestLoops implements Scheduler {
         var unused = worker.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
       }
     };
+  }
+
+  /** Like {@link #current}, but its tasks run in the context of the current request. */
+  Executor ofRequest() {
+    ServiceRequestContext request = ServiceRequestContext.currentOrNull();
+    return request == null ? current() : request.eventLoop();
   }
 
   private static @Nullable EventExecutor worker() {

@@ -11,6 +11,7 @@ import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
+import org.tallyring.access.overload.Entrance;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.NamespaceCache;
@@ -51,6 +52,7 @@ public final class RestServices {
       Set<String> origins,
       Authenticator authenticator,
       InFlightCalls inFlight,
+      Entrance entrance,
       OpenStreams streams,
       DeniedCallLog denials) {
     StreamLifetime lifetime = new StreamLifetime(streams);
@@ -93,7 +95,7 @@ public final class RestServices {
             PrometheusExpositionService.of(registry.getPrometheusRegistry())));
     server.serviceUnder("/docs", new ReadOnly(RequiredPermission.ANONYMOUS, new LazyDocService()));
     server.errorHandler(errors);
-    RestLimit.guard(server, inFlight);
+    RestLimit.guard(server, inFlight, entrance);
     RestAuthorizer.guard(server, authenticator);
     server.decorator(new UnknownGrpcMethods());
     AllowedOrigins.guard(server, origins);

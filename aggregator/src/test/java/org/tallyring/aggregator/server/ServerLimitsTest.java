@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
@@ -22,6 +23,8 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -36,14 +39,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** Tests the limits on calls, resets, connections and header size. No cluster is needed. */
@@ -168,12 +174,51 @@ final class ServerLimitsTest {
           .untilAsserted(
               () -> assertThat(postInvalid(bytes).body()).contains("OVERLOADED", "TALLY_HEAP"));
       assertThat(postInvalid(1_000).statusCode()).isEqualTo(400);
+      assertOtherFramingsAreRejected(new byte[bytes]);
     } finally {
       for (Socket upload : uploads) {
         upload.close();
       }
     }
     await().until(() -> postInvalid(bytes).statusCode() == 400);
+  }
+
+  private void assertOtherFramingsAreRejected(byte[] body) throws Exception {
+    HttpRequest.Builder events =
+        HttpRequest.newBuilder(
+            URI.create("http://127.0.0.1:" + server.port() + "/v1/namespaces/default/events"));
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(compressed)) {
+      gzip.write(body);
+    }
+    for (HttpRequest.Builder request :
+        List.of(
+            events
+                .copy()
+                .POST(
+                    HttpRequest.BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body))),
+            events
+                .copy()
+                .header("content-encoding", "gzip")
+                .POST(HttpRequest.BodyPublishers.ofByteArray(compressed.toByteArray())))) {
+      assertThat(http.send(request.build(), HttpResponse.BodyHandlers.ofString()).body())
+          .contains("OVERLOADED", "TALLY_HEAP");
+    }
+    RecordRequest message =
+        RecordRequest.newBuilder()
+            .setRequestId(ByteString.copyFrom(body, 0, body.length - 100))
+            .build();
+    for (String compression : List.of("identity", "gzip")) {
+      Throwable rejection =
+          catchThrowable(
+              () ->
+                  CounterServiceGrpc.newBlockingStub(channel)
+                      .withCompression(compression)
+                      .record(message));
+      assertThat(Errors.reasonOf(rejection))
+          .as("%s: %s", compression, rejection)
+          .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    }
   }
 
   private HttpResponse<String> postInvalid(int bytes) throws Exception {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.ErrorReason;
@@ -43,6 +44,21 @@ public final class BatchResponses {
 
   private static final String AFTER_MOVE_KEY = "afterMove";
   private static final Map<String, String> AFTER_MOVE = Map.of(AFTER_MOVE_KEY, "true");
+
+  // Built once, because they are needed when the shard has the least time.
+  private static final RecordStreamResponse SHED =
+      refused(
+              LoadShedding.error(
+                  "the shard is behind with the batches of this namespace. Retry later",
+                  OVERLOAD_DELAY))
+          .build();
+  private static final RecordStreamResponse SENDER_LEFT =
+      refused(
+              Errors.of(
+                  Code.DEADLINE_EXCEEDED,
+                  ErrorReason.ERROR_REASON_DEADLINE,
+                  "the call ended before the batch reached the journal"))
+          .build();
 
   private BatchResponses() {}
 
@@ -130,6 +146,16 @@ public final class BatchResponses {
             ErrorReason.ERROR_REASON_OVERLOADED,
             "the shard has reached its limit of bytes in flight. Retry later",
             OVERLOAD_DELAY));
+  }
+
+  /** Rejects a batch of a namespace whose batches wait too long for the ranges' loops. */
+  public static RecordStreamResponse.Builder shed() {
+    return SHED.toBuilder();
+  }
+
+  /** Drops a batch whose {@link Sender} has left. */
+  public static RecordStreamResponse.Builder senderLeft() {
+    return SENDER_LEFT.toBuilder();
   }
 
   public static RecordStreamResponse.Builder flushing(int rangeId) {

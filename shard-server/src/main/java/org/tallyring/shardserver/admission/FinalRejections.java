@@ -88,10 +88,7 @@ final class FinalRejections {
     if (!submission.batch().rejectionIsFinal() || submission.sessionId().isEmpty()) {
       return submission;
     }
-    return new Submission(
-        submission.sessionId(),
-        submission.batch(),
-        submission.namespace(),
+    return submission.replyingTo(
         response -> {
           if (response.getInvalidRowsCount() > 0) {
             reject(submission, withIncrements(response, submission.batch()));

@@ -15,13 +15,24 @@ import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
  * @param sessionId the producer session; empty to disable deduplication
  * @param batch as received
  * @param namespace the definition of the batch's namespace
+ * @param sender the caller that waits for the response
  * @param reply receives the response once, usually on the range's loop
  */
 public record Submission(
     ByteString sessionId,
     ReceivedBatch batch,
     NamespaceDefinition namespace,
+    Sender sender,
     Consumer<RecordStreamResponse> reply) {
+
+  /** A batch whose sender never leaves. */
+  public Submission(
+      ByteString sessionId,
+      ReceivedBatch batch,
+      NamespaceDefinition namespace,
+      Consumer<RecordStreamResponse> reply) {
+    this(sessionId, batch, namespace, Sender.PATIENT, reply);
+  }
 
   public int bytes() {
     return batch.bytes().size();
@@ -49,7 +60,7 @@ public record Submission(
 
   /** The same batch under another definition of its namespace. */
   Submission in(NamespaceDefinition present) {
-    return new Submission(sessionId, batch, present, reply);
+    return new Submission(sessionId, batch, present, sender, reply);
   }
 
   /**
@@ -74,15 +85,18 @@ public record Submission(
         session,
         batch,
         namespace,
+        sender,
         response -> reply.accept(response.toBuilder().setSessionId(sessionId).build()));
+  }
+
+  /** The same submission, with another receiver of its response. */
+  public Submission replyingTo(Consumer<RecordStreamResponse> receiver) {
+    return new Submission(sessionId, batch, namespace, sender, receiver);
   }
 
   /** The same submission, with a step that runs before the response is sent. */
   public Submission beforeResponse(Runnable step) {
-    return new Submission(
-        sessionId,
-        batch,
-        namespace,
+    return replyingTo(
         response -> {
           step.run();
           reply.accept(response);

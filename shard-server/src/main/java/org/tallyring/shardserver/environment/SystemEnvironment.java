@@ -6,6 +6,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.random.RandomGenerator;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.loop.Loop;
@@ -49,7 +50,9 @@ public record SystemEnvironment(ShardClock clock, StateMemory memory) implements
 
   @Override
   public ExecutorService newLoop(String name) {
-    return new Loop(name);
+    Loop loop = new Loop(name);
+    var unused = AdmissionControl.ofProcess().watch(loop);
+    return loop;
   }
 
   @Override

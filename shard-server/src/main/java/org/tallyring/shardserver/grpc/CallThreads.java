@@ -6,22 +6,25 @@ import io.grpc.ServerCallExecutorSupplier;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ReadRoundServiceGrpc;
+import org.tallyring.shardserver.loop.Loop;
 
 /**
- * Selects the executor for each call. {@code Record}, producer streams and forwarded batches stay
- * on the transport's event loops: they only pass batches to the ranges' loops and never block, and
- * for a small batch a thread switch costs more than the work. So do heartbeats, counts, scans and
- * rounds of reads, which pass on whatever is large. All other calls may sort, copy or serialize a
- * lot, and run on a separate pool.
+ * Selects the executor for each call. Heartbeats, writes, counts, scans and rounds of reads stay on
+ * the transport's event loops: they never block, and pass on whatever is large. All other calls may
+ * sort, copy or serialize a lot, and run on a separate pool.
+ *
+ * <p>A shard without heartbeats also does a range's small tasks on the event loop, because a thread
+ * switch costs more than the work. In a cluster, that work would make a busy shard look dead.
  */
 public final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
@@ -36,10 +39,25 @@ public final class CallThreads implements ServerCallExecutorSupplier, AutoClosea
           RangeServiceGrpc.getRecordForwardedMethod().getFullMethodName(),
           RangeServiceGrpc.getTellTimeMethod().getFullMethodName());
 
-  private final ExecutorService others;
+  private static final int THREADS = Math.max(4, Runtime.getRuntime().availableProcessors());
 
-  public CallThreads(String shardId) {
-    others = Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-call"));
+  private final Executor eventLoop;
+
+  /** Each queued task belongs to a call in flight, and those are limited. */
+  private final ThreadPoolExecutor others;
+
+  public CallThreads(String shardId, boolean hasHeartbeats) {
+    eventLoop = hasHeartbeats ? Loop::together : Runnable::run;
+    others =
+        new ThreadPoolExecutor(
+            THREADS,
+            THREADS,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(),
+            task -> new Thread(task, shardId + "-call"));
+    others.allowCoreThreadTimeOut(true);
+    var unused = AdmissionControl.ofProcess().watch(others);
   }
 
   /** Runs tasks on the calling thread, and delayed ones on a timer. */
@@ -65,7 +83,7 @@ public final class CallThreads implements ServerCallExecutorSupplier, AutoClosea
   @Override
   public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata headers) {
     return ON_EVENT_LOOP.contains(call.getMethodDescriptor().getFullMethodName())
-        ? Runnable::run
+        ? eventLoop
         : others;
   }
 

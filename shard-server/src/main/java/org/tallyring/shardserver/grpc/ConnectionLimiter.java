@@ -14,6 +14,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.tallyring.access.overload.AdmissionControl;
 
 /**
  * Limits a gRPC server's open connections by closing excess ones on accept. gRPC alone would accept
@@ -33,6 +34,10 @@ final class ConnectionLimiter {
           Runtime.getRuntime().availableProcessors(),
           new DefaultThreadFactory("grpc-server", true),
           EPOLL ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+
+  static {
+    THREADS.forEach(AdmissionControl.ofProcess()::watch);
+  }
 
   private final int maxConnections;
   private final AtomicInteger open = new AtomicInteger();

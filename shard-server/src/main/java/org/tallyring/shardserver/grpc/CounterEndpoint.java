@@ -1,12 +1,10 @@
 package org.tallyring.shardserver.grpc;
 
 import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.round.SmallReads;
@@ -20,6 +18,7 @@ import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.read.CountsReader;
@@ -64,15 +63,15 @@ final class CounterEndpoint extends CounterServiceImplBase {
 
   @Override
   public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
-    Deadline given = Context.current().getDeadline();
-    Deadline deadline = given == null ? Deadline.after(1, TimeUnit.DAYS) : given;
+    Context context = Context.current();
+    Sender sender = new Sender(context.getDeadline(), context::isCancelled);
     if (request.getIncrementsCount() <= MAX_INLINE_INCREMENTS) {
       Loop.together(
-          request.getSerializedSize(), () -> Calls.respond(call, rows.record(request, deadline)));
+          request.getSerializedSize(), () -> Calls.respond(call, rows.record(request, sender)));
     } else {
       Calls.respond(
           call,
-          CompletableFuture.supplyAsync(() -> rows.record(request, deadline), executor)
+          CompletableFuture.supplyAsync(() -> rows.record(request, sender), executor)
               .thenCompose(Function.identity()));
     }
   }

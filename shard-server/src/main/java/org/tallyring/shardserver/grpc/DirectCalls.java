@@ -2,7 +2,6 @@ package org.tallyring.shardserver.grpc;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.MessageLite;
-import io.grpc.Deadline;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +18,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.ErrorInterceptor;
@@ -48,12 +48,12 @@ final class DirectCalls {
    * disk. Small requests that queue up are admitted as one burst, and so share an fsync.
    */
   Handler<RecordRequest, RecordResponse> write(
-      BiFunction<RecordRequest, Deadline, CompletableFuture<RecordResponse>> recorder) {
+      BiFunction<RecordRequest, Sender, CompletableFuture<RecordResponse>> recorder) {
     return limited(
         (request, deadline, cancelled) ->
             CompletableFuture.completedFuture(request)
                 .thenComposeAsync(
-                    same -> recorder.apply(request, deadline),
+                    same -> recorder.apply(request, new Sender(deadline, cancelled)),
                     request.getIncrementsCount() > CounterEndpoint.MAX_INLINE_INCREMENTS
                         ? executor
                         : start -> enqueue(new Write(request.getSerializedSize(), start))));

@@ -1,9 +1,12 @@
 package org.tallyring.shardserver.grpc;
 
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.PauseWebhookRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -56,6 +59,11 @@ public final class ShardRouting {
     router = new BatchRouter(shard.table().rangeCount(), ranges, owners, forwarding, namespaces);
     webhooks =
         new WebhookGateway(shard.id(), clock(), shard.environment()::nanos, this::pauseElsewhere);
+  }
+
+  /** See {@link NamespaceDirectory#find}. */
+  public CompletableFuture<NamespaceDefinition> findNamespace(String name) {
+    return namespaces.find(name, List.of());
   }
 
   /** Sends this shard's webhook messages. */

@@ -18,6 +18,8 @@ import org.tallyring.access.AuthorizationContext;
 import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionInterceptor;
+import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
@@ -70,6 +72,7 @@ public final class ShardServices implements AutoCloseable {
   private final AuthInterceptor auth;
 
   private final CallLimitInterceptor limit;
+  private final AdmissionInterceptor admission;
 
   /** Null if audit logging is disabled. */
   private final @Nullable AuditInterceptor audit;
@@ -80,6 +83,7 @@ public final class ShardServices implements AutoCloseable {
    * @param executor runs calls that would stall the transport
    * @param security authenticates and audits callers
    * @param calls counts and limits in-flight calls
+   * @param entrance admits the calls that arrive over gRPC
    */
   public ShardServices(
       String cluster,
@@ -88,7 +92,8 @@ public final class ShardServices implements AutoCloseable {
       SnapshotArchive archive,
       Executor executor,
       ServerSecurity security,
-      InFlightCalls calls) {
+      InFlightCalls calls,
+      Entrance entrance) {
     shardId = routing.shard.id();
     this.routing = routing;
     BatchRouter router = routing.router;
@@ -100,6 +105,7 @@ public final class ShardServices implements AutoCloseable {
 
     auth = new AuthInterceptor(security.authenticator());
     limit = new CallLimitInterceptor(calls);
+    admission = new AdmissionInterceptor(entrance, () -> executor);
 
     CountsReader counts = new CountsReader(routing.fanOut, namespaces, clock);
     SeriesReader series = new SeriesReader(routing.fanOut, namespaces, clock);
@@ -184,12 +190,20 @@ public final class ShardServices implements AutoCloseable {
                 ScanServiceGrpc.getScanMethod(),
                 DirectCalls.internal(
                     (request, deadline, cancelled) -> scanEndpoint.run(request, cancelled)));
+    // The aggregator in this process has admitted its direct calls, but a round has not been.
+    DirectMethods roundMethods =
+        directMethods.with(
+            CounterServiceGrpc.getGetCountsMethod(),
+            entrance.guard(
+                CounterServiceGrpc.getGetCountsMethod(),
+                () -> executor,
+                direct.lookup(counter::counts)));
     Scheduler roundWriter = CallThreads.direct(routing.scheduler);
     services =
         List.of(
             new CounterBinding(counter),
             new ReadRoundService(
-                directMethods, AuthorizationContext::requireCarried, () -> roundWriter),
+                roundMethods, AuthorizationContext::requireCarried, () -> roundWriter),
             rangeEndpoint,
             scanEndpoint,
             admin,
@@ -221,6 +235,7 @@ public final class ShardServices implements AutoCloseable {
     // The interceptor added last runs first.
     builder
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
+        .intercept(admission)
         .intercept(limit)
         .intercept(auth)
         .intercept(new ErrorInterceptor())

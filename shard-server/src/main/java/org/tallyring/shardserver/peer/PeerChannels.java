@@ -10,6 +10,12 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.stub.ClientCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +50,25 @@ public final class PeerChannels implements AutoCloseable {
   public PeerChannels(Function<String, ManagedChannelBuilder<?>> builders) {
     channels =
         new ChannelCache(address -> builders.apply(address).intercept(stalls.observer(address)));
+  }
+
+  /**
+   * Creates a cache of network channels with a thread of their own, for calls that must be prompt.
+   */
+  public static PeerChannels onOwnThread(Credentials credentials) {
+    return new PeerChannels(
+        address ->
+            NettyChannelBuilder.forTarget(address, credentials.forChannel())
+                .eventLoopGroup(OwnThread.LOOP)
+                .channelType(NioSocketChannel.class)
+                .directExecutor());
+  }
+
+  /** The thread starts on first use, and serves all shards of the process. */
+  private static final class OwnThread {
+    static final EventLoopGroup LOOP =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("grpc-heartbeats", true), NioIoHandler.newFactory());
   }
 
   /** Creates a cache of network channels. */

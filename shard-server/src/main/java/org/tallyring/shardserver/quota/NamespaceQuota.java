@@ -37,6 +37,7 @@ public final class NamespaceQuota {
   private int shards = 1;
   private long watchers;
   private long bytes;
+  private long batches;
   private long memoryHere;
 
   // This shard's usage when that of the others last arrived.
@@ -169,12 +170,19 @@ public final class NamespaceQuota {
       }
     }
     bytes += more;
+    batches++;
     markChanged();
     return bytes;
   }
 
+  /** The number of {@link #takeBytes} calls whose bytes have not been given back. */
+  public synchronized long batchesInFlight() {
+    return batches;
+  }
+
   public synchronized void giveBackBytes(int released) {
     bytes -= released;
+    batches--;
     markChanged();
   }
 

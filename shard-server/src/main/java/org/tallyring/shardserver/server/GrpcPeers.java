@@ -20,7 +20,7 @@ import org.tallyring.shardserver.peer.PeerHandOffs;
 
 /**
  * Calls other shards over gRPC. Heartbeats and hand-offs have their own connections, so that other
- * traffic does not delay them.
+ * traffic does not delay them. Heartbeats also have their own thread.
  */
 record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs handOffs)
     implements Peers, AutoCloseable {
@@ -35,7 +35,7 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
   GrpcPeers(String shardId, ClusterWatch watch, Credentials credentials) {
     this(
         PeerChannels.overNetwork(credentials),
-        PeerChannels.overNetwork(credentials),
+        PeerChannels.onOwnThread(credentials),
         new PeerHandOffs(shardId, watch, PeerChannels.overNetwork(credentials)));
   }
 

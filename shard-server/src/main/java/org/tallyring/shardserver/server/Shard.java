@@ -318,6 +318,11 @@ public final class Shard implements AutoCloseable {
     return hasJoined() && health().isServing();
   }
 
+  /** Whether no peer responds, and ZooKeeper is lost too or shows that this shard has failed. */
+  boolean isIsolated() {
+    return monitor.reachesNoPeer() && (!isConnected() || view().suspected().contains(id));
+  }
+
   private boolean hasJoined() {
     MemberLifecycle started = lifecycle;
     return started != null && started.hasJoined();

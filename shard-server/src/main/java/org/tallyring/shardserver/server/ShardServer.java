@@ -20,6 +20,8 @@ import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionControl;
+import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
@@ -92,7 +94,7 @@ public final class ShardServer implements AutoCloseable {
             System::nanoTime);
     this.usageSampler = new UsageSampler(ranges, meters, settings.maxExportedMetrics(), scheduler);
     var calls = new InFlightCalls(settings.limits().calls());
-    var threads = new CallThreads(settings.shardId());
+    var threads = new CallThreads(settings.shardId(), !settings.isSingleProcess());
     var routing =
         new ShardRouting(shard.context(), ranges, coordination, peers.channels(), scheduler);
     this.services =
@@ -112,7 +114,12 @@ public final class ShardServer implements AutoCloseable {
             archive,
             threads.others(),
             settings.security(),
-            calls);
+            calls,
+            new Entrance(
+                AdmissionControl.ofProcess(),
+                registry,
+                settings.shardId(),
+                routing::findNamespace));
     var address = new InetSocketAddress(settings.listen(), settings.port());
     this.endpoint =
         new ShardEndpoint(
@@ -276,6 +283,10 @@ public final class ShardServer implements AutoCloseable {
                     .setHeapBytes(memory.usedBytes())
                     .setHeapLimitBytes(memory.limitBytes()));
     memory.problem().map(Problem.HEAP_SHORT::of).ifPresent(status::addProblems);
+    AdmissionControl.ofProcess()
+        .problem()
+        .map(Problem.OVERLOADED::of)
+        .ifPresent(status::addProblems);
     shard.diskProblem().map(Problem.DISK_SLOW::of).ifPresent(status::addProblems);
     shard
         .context()
@@ -290,6 +301,11 @@ public final class ShardServer implements AutoCloseable {
           Problem.NO_SESSION.of("disconnected from ZooKeeper, so it cannot take over ranges"));
     }
     return status.build();
+  }
+
+  /** See {@link Shard#isIsolated}. */
+  public boolean isIsolated() {
+    return shard.isIsolated();
   }
 
   /** See {@link Shard#isReady}. */

@@ -49,6 +49,9 @@ public enum Problem {
   HEAP_SHORT(
       Severity.WARNING,
       "Raise TALLY_HEAP, add a node, or delete keys or namespaces; `tally usage` shows the largest"),
+  OVERLOADED(
+      Severity.WARNING,
+      "Slow down the clients of that namespace, limit it with `tally namespace set`, or add nodes"),
   RANGE_CANNOT_OPEN(
       Severity.WARNING,
       "Start the missing bookies. For damaged history, run `tally repair`. If the data is gone, restore a backup"),

@@ -13,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -34,6 +35,9 @@ final class ScanScheduler {
 
   /** A scan waits several times, so with a longer wait it would exceed its time limit. */
   static final Duration MAX_WAIT = Duration.ofSeconds(1);
+
+  /** A longer wait is reported to admission control. */
+  private static final Duration BACKLOG_WAIT = Duration.ofMillis(100);
 
   private record Waiter(long sinceNanos, Runnable start) {}
 
@@ -67,7 +71,11 @@ final class ScanScheduler {
       if (queue.size() == 1) {
         waiting.remove(uid);
       }
-      pool.execute(queue.remove().start);
+      Waiter next = queue.remove();
+      if (nanos.getAsLong() - next.sinceNanos > BACKLOG_WAIT.toNanos()) {
+        AdmissionControl.ofProcess().scansAreBehind();
+      }
+      pool.execute(next.start);
     }
 
     synchronized boolean isOverloaded(long uid) {

@@ -14,6 +14,7 @@ import org.tallyring.proto.v1.RecordRecoveredResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.admission.BatchResponses;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.history.Feature;
@@ -87,7 +88,8 @@ public final class BatchRouter {
   }
 
   /** Routes a batch from a producer. */
-  CompletableFuture<RecordStreamResponse> route(ByteString session, ReceivedBatch batch) {
+  CompletableFuture<RecordStreamResponse> route(
+      ByteString session, ReceivedBatch batch, Sender sender) {
     if (batch.recovered()) {
       return refused(
           session,
@@ -97,7 +99,7 @@ public final class BatchRouter {
               "recovered",
               "recovered: set (expected: only in AdminService.RecordRecovered)"));
     }
-    return route(session, batch, true);
+    return route(session, batch, sender, true);
   }
 
   /** Routes a recovered batch from an admin, and fails unless it is applied. */
@@ -114,7 +116,7 @@ public final class BatchRouter {
     if (!Feature.RECOVERED_BATCHES.isIn(format)) {
       throw Errors.fromProto(BatchResponses.recoveryNeedsUpgrade().getError());
     }
-    return route(request.getSessionId(), batch, true)
+    return route(request.getSessionId(), batch, Sender.PATIENT, true)
         .thenApply(
             response -> {
               if (response.hasError()) {
@@ -128,12 +130,12 @@ public final class BatchRouter {
 
   /** Routes a batch from another shard, without forwarding it again. */
   CompletableFuture<RecordStreamResponse> receiveForwarded(
-      ByteString session, ReceivedBatch batch) {
-    return route(session, batch, false);
+      ByteString session, ReceivedBatch batch, Sender sender) {
+    return route(session, batch, sender, false);
   }
 
   private CompletableFuture<RecordStreamResponse> route(
-      ByteString session, ReceivedBatch batch, boolean forward) {
+      ByteString session, ReceivedBatch batch, Sender sender, boolean forward) {
     int rangeId = batch.rangeId();
     if (rangeId < 0 || rangeId >= rangeCount) {
       return refused(session, batch, RangeOwners.noSuchRange(rangeId, rangeCount));
@@ -142,15 +144,19 @@ public final class BatchRouter {
     if (held.isPresent()) {
       return namespaces
           .find(batch.namespace(), batch.metrics())
-          .thenCompose(namespace -> submit(held.get(), session, batch, namespace))
+          .thenCompose(namespace -> submit(held.get(), session, batch, namespace, sender))
           .exceptionallyCompose(failure -> refused(session, batch, Errors.unwrap(failure)));
     }
     if (!forward) {
       return refused(session, batch, owners.notOwner(rangeId));
     }
+    if (sender.hasLeft()) {
+      return CompletableFuture.completedFuture(
+          withBatchId(session, batch, BatchResponses.senderLeft()));
+    }
     return owners
         .peerServing(rangeId)
-        .map(owner -> forward(owner, session, batch))
+        .map(owner -> forward(owner, session, batch, sender))
         .orElseGet(() -> refused(session, batch, RangeOwners.unavailable(rangeId)));
   }
 
@@ -166,9 +172,13 @@ public final class BatchRouter {
   }
 
   private static CompletableFuture<RecordStreamResponse> submit(
-      RangeHandle range, ByteString session, ReceivedBatch batch, NamespaceDefinition namespace) {
+      RangeHandle range,
+      ByteString session,
+      ReceivedBatch batch,
+      NamespaceDefinition namespace,
+      Sender sender) {
     CompletableFuture<RecordStreamResponse> response = new CompletableFuture<>();
-    range.submit(new Submission(session, batch, namespace, response::complete));
+    range.submit(new Submission(session, batch, namespace, sender, response::complete));
     return batch.blind() ? response.thenApply(BatchRouter::withoutCounts) : response;
   }
 
@@ -193,9 +203,9 @@ public final class BatchRouter {
   }
 
   private CompletableFuture<RecordStreamResponse> forward(
-      Member owner, ByteString session, ReceivedBatch batch) {
+      Member owner, ByteString session, ReceivedBatch batch, Sender sender) {
     return forwarding
-        .send(owner.getAddress(), session, batch)
+        .send(owner.getAddress(), session, batch, sender.deadline())
         .thenApply(response -> withBatchId(session, batch, response));
   }
 

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.write;
 
+import io.grpc.Deadline;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
@@ -78,8 +81,11 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
       return;
     }
     inFlight++;
+    int millis = request.getTimeoutMillis();
+    Deadline deadline = millis <= 0 ? null : Deadline.after(millis, TimeUnit.MILLISECONDS);
     router
-        .receiveForwarded(request.getSessionId(), batch)
+        .receiveForwarded(
+            request.getSessionId(), batch, new Sender(deadline, responses::isCancelled))
         .whenComplete(
             (response, failure) ->
                 context.execute(() -> respond(request.getNumber(), response, failure)));

@@ -1,12 +1,14 @@
 package org.tallyring.shardserver.write;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Deadline;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.peer.PeerChannels;
@@ -45,7 +47,7 @@ public final class Forwarding {
 
   /** Forwards a batch to the shard at an address; the future never fails. */
   CompletableFuture<RecordStreamResponse.Builder> send(
-      String address, ByteString session, ReceivedBatch batch) {
+      String address, ByteString session, ReceivedBatch batch, @Nullable Deadline deadline) {
     startTimeoutChecks();
     return streams
         .computeIfAbsent(
@@ -54,6 +56,6 @@ public final class Forwarding {
             to ->
                 new ForwardingStream(
                     to, () -> peers.rangeStreams(to).withExecutor(Runnable::run), System::nanoTime))
-        .send(session, batch);
+        .send(session, batch, deadline);
   }
 }

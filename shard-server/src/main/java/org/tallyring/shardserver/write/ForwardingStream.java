@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.write;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status.Code;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ClientCallStreamObserver;
@@ -30,6 +32,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.memory.InFlightBudget;
 
 /**
  * Forwards batches to one peer over a single stream. A call per batch would cost more than the
@@ -54,6 +57,7 @@ final class ForwardingStream {
 
   private static final long TIMEOUT_SECONDS = 10;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+  private static final long TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS);
   private static final int MAX_BYTES = 16 << 20;
   static final int MAX_COALESCED_BYTES = 16 << 10;
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
@@ -88,19 +92,22 @@ final class ForwardingStream {
     this.ticker = ticker;
   }
 
-  /** Forwards a batch; the future never fails. */
-  CompletableFuture<RecordStreamResponse.Builder> send(ByteString session, ReceivedBatch batch) {
+  /** Forwards a batch, which the peer drops after the deadline. The future never fails. */
+  CompletableFuture<RecordStreamResponse.Builder> send(
+      ByteString session, ReceivedBatch batch, @Nullable Deadline deadline) {
     CompletableFuture<RecordStreamResponse.Builder> result = new CompletableFuture<>();
-    int bytes = batch.bytes().size();
-    context.execute(() -> send(session, batch, bytes, result));
+    long millis = deadline == null ? TIMEOUT_MILLIS : deadline.timeRemaining(TimeUnit.MILLISECONDS);
+    int timeoutMillis = (int) Longs.constrainToRange(millis, 1, TIMEOUT_MILLIS);
+    context.execute(() -> send(session, batch, timeoutMillis, result));
     return result;
   }
 
   private void send(
       ByteString session,
       ReceivedBatch batch,
-      int bytes,
+      int timeoutMillis,
       CompletableFuture<RecordStreamResponse.Builder> result) {
+    int bytes = batch.bytes().size() + InFlightBudget.BYTES_PER_BATCH;
     if (pendingBytes > 0 && pendingBytes + bytes > MAX_BYTES) {
       result.complete(
           BatchResponses.refused(
@@ -125,6 +132,7 @@ final class ForwardingStream {
             .setSessionId(session)
             .setBatch(batch.bytes())
             .setNumber(number)
+            .setTimeoutMillis(timeoutMillis)
             .build());
   }
 

@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.write;
 
 import com.google.common.collect.ContiguousSet;
-import io.grpc.Deadline;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.shardserver.admission.Sender;
 
 /**
  * One attempt of a unary request.
@@ -15,10 +15,10 @@ record RecordCall(
     Conversion conversion,
     long fingerprint,
     long otherFingerprint,
-    Deadline deadline,
+    Sender sender,
     RowOutcomes outcomes) {
 
-  static RecordCall of(RecordRequest received, NamespaceDefinition namespace, Deadline deadline) {
+  static RecordCall of(RecordRequest received, NamespaceDefinition namespace, Sender sender) {
     Conversion conversion =
         RowUnits.convert(
             received, namespace, ContiguousSet.closedOpen(0, received.getIncrementsCount()));
@@ -40,7 +40,7 @@ record RecordCall(
         conversion,
         storesCurrent ? current : legacy,
         current == legacy ? 0 : other,
-        deadline,
+        sender,
         new RowOutcomes(received, conversion.empty()));
   }
 

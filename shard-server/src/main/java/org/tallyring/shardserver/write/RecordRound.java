@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,7 +15,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -33,6 +36,7 @@ final class RecordRound {
 
   private static final long DEFAULT_DEADLINE_SECONDS = 10;
   private static final long RETRY_MILLIS = 50;
+  private static final long SHED_RETRY_MILLIS = 200;
 
   /** The maximum time reserved before the client's deadline for sending the response. */
   private static final long MAX_RESPONSE_MARGIN_MILLIS = 250;
@@ -51,6 +55,7 @@ final class RecordRound {
   private final ScheduledExecutorService scheduler;
   private final RecordCall call;
   private final ByteString session;
+  private final Deadline deadline;
   private final long marginMillis;
   private final Deadline retryDeadline;
 
@@ -62,9 +67,12 @@ final class RecordRound {
     this.scheduler = scheduler;
     this.call = call;
     session = session(call.request().getRequestId(), round);
-    marginMillis = responseMarginMillis(call.deadline());
+    deadline =
+        Objects.requireNonNullElseGet(
+            call.sender().deadline(), () -> Deadline.after(1, TimeUnit.DAYS));
+    marginMillis = responseMarginMillis(deadline);
     retryDeadline =
-        call.deadline()
+        deadline
             .offset(-marginMillis, TimeUnit.MILLISECONDS)
             .minimum(Deadline.after(DEFAULT_DEADLINE_SECONDS, TimeUnit.SECONDS));
   }
@@ -94,7 +102,7 @@ final class RecordRound {
                     .toArray(CompletableFuture[]::new))
             .exceptionally(e -> null);
     if (marginMillis > 0 && !all.isDone()) {
-      long remaining = call.deadline().timeRemaining(TimeUnit.MILLISECONDS) - marginMillis;
+      long remaining = deadline.timeRemaining(TimeUnit.MILLISECONDS) - marginMillis;
       all = all.completeOnTimeout(null, Math.max(0, remaining), TimeUnit.MILLISECONDS);
     }
     return all.thenRun(() -> parts.forEach(part -> write(part, results.get(part.part()), lookup)));
@@ -145,23 +153,31 @@ final class RecordRound {
   private CompletableFuture<PartResult> attempt(
       RangeBatch part, ReceivedBatch batch, boolean wasInDoubt) {
     return router
-        .route(session, batch)
+        .route(session, batch, call.sender())
         .thenCompose(response -> settle(part, batch, response, wasInDoubt));
   }
 
   private CompletableFuture<PartResult> settle(
       RangeBatch part, ReceivedBatch batch, RecordStreamResponse response, boolean wasInDoubt) {
     boolean inDoubt = response.getOutcome() == Outcome.OUTCOME_IN_DOUBT;
+    // The request is admitted, so a busy owner slows down this server's admissions instead.
+    boolean shed = response.hasError() && LoadShedding.isCauseOf(response.getError());
+    if (shed) {
+      AdmissionControl.ofProcess().rangesAreBehind();
+    }
+    long delayMillis = shed ? SHED_RETRY_MILLIS : RETRY_MILLIS;
     boolean retryable =
         inDoubt
             ? !session.isEmpty()
             : response.getOutcome() == Outcome.OUTCOME_REFUSED
-                && RETRYABLE.contains(Errors.reasonOf(response.getError()));
-    if (retryable && retryDeadline.timeRemaining(TimeUnit.MILLISECONDS) > RETRY_MILLIS) {
+                && (shed || RETRYABLE.contains(Errors.reasonOf(response.getError())));
+    if (retryable
+        && !call.sender().hasLeft()
+        && retryDeadline.timeRemaining(TimeUnit.MILLISECONDS) > delayMillis) {
       CompletableFuture<Void> delay = new CompletableFuture<>();
       // Completing a future cannot throw.
       var unused =
-          scheduler.schedule(() -> delay.complete(null), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+          scheduler.schedule(() -> delay.complete(null), delayMillis, TimeUnit.MILLISECONDS);
       return delay.thenCompose(elapsed -> attempt(part, batch, wasInDoubt || inDoubt));
     }
     return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));

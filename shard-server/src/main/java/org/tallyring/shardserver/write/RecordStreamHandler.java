@@ -15,11 +15,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.AuthorizationContext;
+import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.memory.InFlightBudget;
 import org.tallyring.shardserver.peer.Calls;
 
 /**
@@ -52,6 +55,8 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   /** Limits the namespaces that the producer may write to; null allows all. */
   private final @Nullable AuthorizationContext authorization = AuthorizationContext.current();
 
+  private final Sender sender;
+
   private final Map<Integer, CompletableFuture<RecordStreamResponse>> sequentialTails =
       new HashMap<>();
 
@@ -76,6 +81,7 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
       BatchRouter router, ServerCallStreamObserver<RecordStreamResponse> responses) {
     this.router = router;
     this.responses = responses;
+    sender = new Sender(null, responses::isCancelled);
     responses.disableAutoRequest();
     responses.setOnCancelHandler(this::end);
     responses.request(MAX_IN_FLIGHT_MESSAGES);
@@ -123,12 +129,23 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
       before = null;
     }
     if (before == null && router.routesSynchronously(batch)) {
-      return router.route(session, batch);
+      return router.route(session, batch, sender);
     }
-    CompletableFuture<RecordStreamResponse> after =
-        before == null
-            ? router.route(session, batch)
-            : before.thenCompose(done -> router.route(session, batch));
+    CompletableFuture<RecordStreamResponse> after;
+    if (before == null) {
+      after = router.route(session, batch, sender);
+    } else {
+      RequestMemory memory = RequestMemory.ofStreamedBatch();
+      try {
+        memory.add(batch.bytes().size() + InFlightBudget.BYTES_PER_BATCH);
+      } catch (StatusRuntimeException noHeap) {
+        return BatchRouter.refused(session, batch, noHeap);
+      }
+      after =
+          before
+              .whenComplete((done, failure) -> memory.release())
+              .thenCompose(done -> router.route(session, batch, sender));
+    }
     sequentialTails.put(rangeId, after);
     return after;
   }

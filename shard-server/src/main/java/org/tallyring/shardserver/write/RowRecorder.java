@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.write;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
@@ -24,6 +23,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RowOutcome;
+import org.tallyring.shardserver.admission.BatchResponses;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
@@ -93,7 +94,10 @@ public final class RowRecorder {
   }
 
   /** Records the rows of a request and reports their outcomes. */
-  public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline callDeadline) {
+  public CompletableFuture<RecordResponse> record(RecordRequest request, Sender sender) {
+    if (sender.hasLeft()) {
+      throw notSent(request, Errors.fromProto(BatchResponses.senderLeft().getError()));
+    }
     int count = request.getIncrementsCount();
     if (count == 0 || count > MAX_INCREMENTS) {
       throw Errors.invalid(
@@ -128,12 +132,12 @@ public final class RowRecorder {
     return namespaces
         .find(request.getNamespace(), metrics(request))
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notSent(request, failure)))
-        .thenCompose(namespace -> record(request, namespace, callDeadline));
+        .thenCompose(namespace -> record(request, namespace, sender));
   }
 
   private CompletableFuture<RecordResponse> record(
-      RecordRequest request, NamespaceDefinition namespace, Deadline callDeadline) {
-    RecordCall call = RecordCall.of(request, namespace, callDeadline);
+      RecordRequest request, NamespaceDefinition namespace, Sender sender) {
+    RecordCall call = RecordCall.of(request, namespace, sender);
     if (request.getRequestId().isEmpty()) {
       // No earlier attempt can have given them another outcome.
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));

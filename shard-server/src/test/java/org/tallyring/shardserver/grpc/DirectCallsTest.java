@@ -102,6 +102,21 @@ final class DirectCallsTest {
   }
 
   @Test
+  void aWriteWhoseCallerHasLeftCountsNothing() throws Exception {
+    var write =
+        Objects.requireNonNull(
+            cluster.services(FIRST).directMethods().find(CounterServiceGrpc.getRecordMethod()));
+
+    assertThat(
+            Errors.reasonOf(
+                catchThrowable(
+                    () -> write.start(clicks(1, 30).build(), deadline, () -> true).join())))
+        .isEqualTo(ErrorReason.ERROR_REASON_DEADLINE);
+    assertThat(overGrpc(clicks(1, 30)))
+        .isEqualTo(RecordResponse.newBuilder().setApplied(30).build());
+  }
+
+  @Test
   void aCancelledReadReleasesItsSlot() {
     CompletableFuture<RecordResponse> pending = new CompletableFuture<>();
     var handler =

@@ -33,6 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionControl;
+import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -218,7 +220,12 @@ public final class ShardCluster {
             archive,
             Runnable::run,
             ServerSecurity.NONE,
-            new InFlightCalls(Integer.MAX_VALUE));
+            new InFlightCalls(Integer.MAX_VALUE),
+            new Entrance(
+                AdmissionControl.ofProcess(),
+                new SimpleMeterRegistry(),
+                id,
+                CompletableFuture::completedFuture));
     services.put(id, served);
     grpc.serve(
         address,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status.Code;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -110,7 +111,29 @@ final class ForwardingStreamTest {
             RecordBatch.newBuilder()
                 .setRangeId(rangeId)
                 .setKeys(ByteString.copyFrom(new byte[keyBytes]))
-                .build()));
+                .build()),
+        null);
+  }
+
+  @Test
+  void thePeerLearnsHowLongTheCallerWaits() {
+    ReceivedBatch batch = ReceivedBatch.of(RecordBatch.getDefaultInstance());
+    Deadline.Ticker frozen =
+        new Deadline.Ticker() {
+          @Override
+          public long nanoTime() {
+            return 0;
+          }
+        };
+    for (int millis : List.of(700, -5, 60_000)) {
+      var unused =
+          forwarding.send(
+              ByteString.EMPTY, batch, Deadline.after(millis, TimeUnit.MILLISECONDS, frozen));
+    }
+
+    assertThat(streams.get(0).requests)
+        .map(RecordForwardedRequest::getTimeoutMillis)
+        .containsExactly(700, 1, 10_000);
   }
 
   private static void expect(

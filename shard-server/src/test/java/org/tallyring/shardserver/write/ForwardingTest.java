@@ -71,7 +71,8 @@ final class ForwardingTest {
         .send(
             "127.0.0.1:" + port,
             ByteString.EMPTY,
-            ReceivedBatch.of(RecordBatch.newBuilder().setRangeId(1).build()))
+            ReceivedBatch.of(RecordBatch.newBuilder().setRangeId(1).build()),
+            null)
         .get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .build();
   }

@@ -99,7 +99,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
     return own == null ? null : new RequiredPermission(own.value(), own.role());
   }
 
-  private static String namespace(ServiceRequestContext context, RequiredPermission permission) {
+  static String namespace(ServiceRequestContext context, RequiredPermission permission) {
     String inPath = context.pathParam("namespace");
     if (inPath != null) {
       return inPath;

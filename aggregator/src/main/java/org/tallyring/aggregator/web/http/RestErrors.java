@@ -28,6 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.grpc.ClientDisconnects;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
@@ -66,22 +67,29 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
       logger.debug("A client disconnected before the response: {}", context, cause);
       root = Status.CANCELLED.withDescription("the client disconnected").asRuntimeException();
     }
-    com.google.rpc.Status status = Errors.toProto(root);
-    Status.Code code = Status.fromCodeValue(status.getCode()).getCode();
-    if (code == Status.Code.INTERNAL) {
+    if (Errors.toProto(root).getCode() == Status.Code.INTERNAL.value()) {
       logger.error("A request failed: {}", context, cause);
     }
+    return render(root).toHttpResponse();
+  }
+
+  /** Renders a failure by its status. */
+  static AggregatedHttpResponse render(Throwable root) {
+    com.google.rpc.Status status = Errors.toProto(root);
+    Status.Code code = Status.fromCodeValue(status.getCode()).getCode();
     ObjectNode document = describe(root);
+    if (LoadShedding.isCauseOf(root)) {
+      document.put(LoadShedding.KEY, LoadShedding.VALUE);
+    }
     Long cutoff = Longs.tryParse(Errors.metadataOf(root).getOrDefault("keptFromMillis", ""));
     if (cutoff != null && cutoff != Long.MIN_VALUE) {
       document.put("retained_from", Instant.ofEpochMilli(cutoff).toString());
     }
     return response(
-            httpStatus(code, Errors.reasonOf(status)),
-            code,
-            document,
-            Errors.retryDelayOf(root).orElse(null))
-        .toHttpResponse();
+        httpStatus(code, Errors.reasonOf(status)),
+        code,
+        document,
+        Errors.retryDelayOf(root).orElse(null));
   }
 
   /** Renders Armeria's own rejections, which occur during routing or while a request is read. */

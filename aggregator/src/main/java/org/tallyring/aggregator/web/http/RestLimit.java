@@ -1,79 +1,169 @@
 package org.tallyring.aggregator.web.http;
 
+import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import com.linecorp.armeria.server.annotation.AnnotatedService;
 import com.linecorp.armeria.server.grpc.GrpcService;
-import io.grpc.Status;
-import java.time.Duration;
+import io.grpc.StatusRuntimeException;
+import io.netty.util.AttributeKey;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.access.InFlightCalls;
-import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.overload.CallClass;
+import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.RequestMemory;
 
 /**
- * Rejects REST requests at the limit of calls in flight. gRPC calls share the limit, but have their
- * own interceptor. It also limits the total size of large bodies, because each is on the heap
- * several times until its request ends.
+ * Admits REST requests before their bodies are read: by the limit on calls in flight, by admission
+ * control, and by the heap for bodies. gRPC calls share all three, but have their own interceptors.
  */
 public final class RestLimit extends SimpleDecoratingHttpService {
-
   /** Probes are exempt, or a supervisor would restart a server that is merely busy. */
   private static final Set<String> EXEMPT_PATHS =
       Set.of("/livez", "/readyz", "/healthz", "/metrics");
 
-  private static final long MAX_LARGE_BODIES_BYTES = Runtime.getRuntime().maxMemory() / 32;
+  /** Their namespace is in the body, and not authorized yet. So they all share one queue. */
+  private static final Set<String> SEGMENT_PATHS = Set.of("/v1/batch", "/v1/track");
 
-  /** Smaller bodies are exempt, so that bulk writers cannot displace other requests. */
-  private static final int LARGE_BODY_BYTES = 64 << 10;
+  private static final int MAX_AWAITED_BYTES = 16 << 10;
 
-  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final AttributeKey<RequestMemory> MEMORY =
+      AttributeKey.valueOf("tallyring-memory");
+
+  /** There are only a few, and rendering one would cost more than the rest of a rejection. */
+  private static final Map<StatusRuntimeException, AggregatedHttpResponse> REJECTIONS =
+      new ConcurrentHashMap<>();
 
   private final InFlightCalls calls;
-  private final AtomicLong largeBodiesBytes;
+  private final Entrance entrance;
 
-  private RestLimit(HttpService service, InFlightCalls calls, AtomicLong largeBodiesBytes) {
+  private RestLimit(HttpService service, InFlightCalls calls, Entrance entrance) {
     super(service);
     this.calls = calls;
-    this.largeBodiesBytes = largeBodiesBytes;
+    this.entrance = entrance;
   }
 
-  public static void guard(ServerBuilder server, InFlightCalls calls) {
-    AtomicLong largeBodiesBytes = new AtomicLong();
-    server.decorator(service -> new RestLimit(service, calls, largeBodiesBytes));
+  public static void guard(ServerBuilder server, InFlightCalls calls, Entrance entrance) {
+    server.decorator(service -> new RestLimit(service, calls, entrance));
+  }
+
+  /** Returns the charge of a request, to which a route adds what it decompresses. */
+  public static RequestMemory memoryOf(ServiceRequestContext context) {
+    return Objects.requireNonNull(context.attr(MEMORY));
   }
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
-    if (EXEMPT_PATHS.contains(context.path())
-        || context.config().service().as(GrpcService.class) != null) {
+    if (context.config().service().as(GrpcService.class) != null) {
+      return serveGrpc(context, request);
+    }
+    if (EXEMPT_PATHS.contains(context.path())) {
       return unwrap().serve(context, request);
     }
     calls.begin();
-    var unused = context.log().whenComplete().thenRun(calls::end);
-    long bytes = request.headers().contentLength();
-    // A body over the maximum gets its own error, which no retry would change.
-    if (bytes > LARGE_BODY_BYTES && bytes <= context.maxRequestLength()) {
-      admitBody(context, bytes);
+    RequestMemory memory = new RequestMemory();
+    context.setAttr(MEMORY, memory);
+    CompletableFuture<?> ended = context.log().whenComplete();
+    var unused =
+        ended.thenRun(
+            () -> {
+              calls.end();
+              memory.release();
+            });
+    HttpRequest charged = charge(context, request, memory);
+    CallClass kind = classOf(context, request);
+    if (kind == null) {
+      return unwrap().serve(context, charged);
     }
-    return unwrap().serve(context, request);
+    CompletableFuture<HttpResponse> response = new CompletableFuture<>();
+    Runnable end =
+        entrance.enter(
+            SEGMENT_PATHS.contains(context.path())
+                ? context.path()
+                : RestAuthorizer.namespace(context, RequiredPermission.ANY_ROLE),
+            kind,
+            context.eventLoop(),
+            () -> {
+              if (!ended.isDone()) {
+                start(context, charged, response);
+              }
+            },
+            rejection -> response.complete(render(rejection).toHttpResponse()));
+    unused = ended.thenRun(end);
+    return response.isDone() && !response.isCompletedExceptionally()
+        ? response.join()
+        : HttpResponse.of(response);
   }
 
-  /** A lone body always passes. */
-  private void admitBody(ServiceRequestContext context, long bytes) {
-    long before = largeBodiesBytes.getAndAdd(bytes);
-    if (before > 0 && before + bytes > MAX_LARGE_BODIES_BYTES) {
-      largeBodiesBytes.addAndGet(-bytes);
-      throw Errors.retryable(
-          Status.Code.RESOURCE_EXHAUSTED,
-          ErrorReason.ERROR_REASON_OVERLOADED,
-          "the server has no heap for another large request; retry later, send fewer at once, or raise TALLY_HEAP",
-          RETRY_DELAY);
+  static AggregatedHttpResponse render(StatusRuntimeException rejection) {
+    return REJECTIONS.computeIfAbsent(rejection, RestErrors::render);
+  }
+
+  private void start(
+      ServiceRequestContext context,
+      HttpRequest request,
+      CompletableFuture<HttpResponse> response) {
+    try {
+      response.complete(unwrap().serve(context, request));
+    } catch (Exception failure) {
+      response.completeExceptionally(failure);
     }
-    var unused = context.log().whenComplete().thenRun(() -> largeBodiesBytes.addAndGet(-bytes));
+  }
+
+  /** Charges a message while it arrives. From then on, the interceptor charges its decoded size. */
+  private HttpResponse serveGrpc(ServiceRequestContext context, HttpRequest request)
+      throws Exception {
+    if (CallClass.of(context.path(), 0) == null) {
+      return unwrap().serve(context, request);
+    }
+    RequestMemory memory = new RequestMemory();
+    var unused = request.whenComplete().whenComplete((done, failure) -> memory.release());
+    return unwrap().serve(context, chargeOnArrival(context, request, memory));
+  }
+
+  private static HttpRequest charge(
+      ServiceRequestContext context, HttpRequest request, RequestMemory memory) {
+    long bytes = request.headers().contentLength();
+    if (bytes < 0) {
+      return request.isEmpty() ? request : chargeOnArrival(context, request, memory);
+    }
+    // A body over the maximum gets its own error, which no retry would change.
+    if (bytes <= context.maxRequestLength()) {
+      memory.add(bytes);
+    }
+    return request;
+  }
+
+  private static HttpRequest chargeOnArrival(
+      ServiceRequestContext context, HttpRequest request, RequestMemory memory) {
+    HttpRequest charged = request.peekData(data -> memory.add(data.length()));
+    context.updateRequest(charged);
+    return charged;
+  }
+
+  private static @Nullable CallClass classOf(ServiceRequestContext context, HttpRequest request) {
+    AnnotatedService route = context.config().service().as(AnnotatedService.class);
+    PermissionOf rpc = route == null ? null : route.method().getAnnotation(PermissionOf.class);
+    String method =
+        rpc != null ? rpc.value() : SEGMENT_PATHS.contains(context.path()) ? "Record" : "";
+    return classOf(method, request.path(), request.headers().contentLength());
+  }
+
+  /** Classifies a request by its RPC, its path with the query, and the length of its body. */
+  static @Nullable CallClass classOf(String method, String target, long bytes) {
+    // The libraries send concurrent quota checks together, and a flood of batches must not stop
+    // them.
+    boolean awaited = bytes > 0 && bytes <= MAX_AWAITED_BYTES && target.contains("returning=");
+    return CallClass.of(method, awaited ? 0 : bytes);
   }
 }

@@ -8,11 +8,13 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpStatusException;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.zip.GZIPInputStream;
+import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.error.Errors;
@@ -29,13 +31,15 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
 
   static final int MAX_EVENTS = 10_000;
 
+  private static final int PIECE_BYTES = 64 << 10;
+
   /**
    * Parses a request body.
    *
    * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if it is malformed
    */
-  static EventsBody of(AggregatedHttpRequest request) {
-    return of(request, decompress(request));
+  static EventsBody of(AggregatedHttpRequest request, RequestMemory memory) {
+    return of(request, decompress(request, memory));
   }
 
   /** Parses a body that is already decompressed. */
@@ -80,7 +84,7 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
   }
 
   /** Stops reading at the body size limit, because gzip data can expand 1,000-fold. */
-  static byte[] decompress(AggregatedHttpRequest request) {
+  static byte[] decompress(AggregatedHttpRequest request, RequestMemory memory) {
     byte[] bytes = request.content().array();
     String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "identity");
     switch (encoding.strip().toLowerCase(Locale.ROOT)) {
@@ -89,11 +93,15 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
       }
       case "gzip", "x-gzip" -> {
         try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-          byte[] decompressed = gzip.readNBytes(RequestBody.MAX_BYTES + 1);
-          if (decompressed.length > RequestBody.MAX_BYTES) {
-            throw HttpStatusException.of(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
+          ByteArrayOutputStream decompressed = new ByteArrayOutputStream();
+          for (byte[] piece; (piece = gzip.readNBytes(PIECE_BYTES)).length > 0; ) {
+            if (decompressed.size() + piece.length > RequestBody.MAX_BYTES) {
+              throw HttpStatusException.of(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
+            }
+            memory.add(piece.length);
+            decompressed.writeBytes(piece);
           }
-          return decompressed;
+          return decompressed.toByteArray();
         } catch (IOException corrupt) {
           throw bad(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,

@@ -26,10 +26,12 @@ import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
+import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.Permission;
 import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestLimit;
 import org.tallyring.aggregator.web.http.WriteKey;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
@@ -86,7 +88,7 @@ public final class EventsResource {
     try {
       context.addAdditionalResponseHeader(
           CLUSTER_HEADER, cluster.topology().topology().getClusterId());
-      byte[] bytes = EventsBody.decompress(body);
+      byte[] bytes = EventsBody.decompress(body, RestLimit.memoryOf(context));
       if (!EventsBody.isBinaryCloudEvent(body)
           && Collections.disjoint(ForeignEvents.PARAMETERS, fields.all().keySet())) {
         SentEvents plain = PlainEvents.read(bytes);
@@ -112,7 +114,7 @@ public final class EventsResource {
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
     try {
-      EventsBody body = EventsBody.of(request);
+      EventsBody body = EventsBody.of(request, RestLimit.memoryOf(context));
       WriteKey key = writeKey(request, body);
 
       if (NameRules.violation("writeKey", key.namespace()) != null) {
@@ -238,11 +240,19 @@ public final class EventsResource {
     OrderHeaders.add(context, request, namespaces);
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
-        .send(() -> calls.record(request, timeout))
+        .send(() -> send(context, request, timeout))
         .thenApply(response -> fromSdk ? forSdk(response) : response)
         // A direct call completes on a range's loop, which must not format responses.
         .thenComposeAsync(reply::of, context.eventLoop().withoutContext())
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
+  }
+
+  /** The parts that have not reached the journal are dropped when the sender disconnects. */
+  private CompletableFuture<RecordResponse> send(
+      ServiceRequestContext context, RecordRequest request, Duration timeout) {
+    CompletableFuture<RecordResponse> call = calls.record(request, timeout);
+    var unused = context.log().whenComplete().thenRun(() -> call.cancel(false));
+    return call;
   }
 
   /** A sender shortens the timeout so that one failed range does not delay the others' outcomes. */
@@ -252,7 +262,7 @@ public final class EventsResource {
     if (millis == null || millis < 1) {
       throw Parameters.bad(TIMEOUT_HEADER, text + " (expected: a positive integer)");
     }
-    return Duration.ofMillis(Math.min(millis, context.requestTimeoutMillis()));
+    return RequestTimeouts.remaining(context, Math.min(millis, context.requestTimeoutMillis()));
   }
 
   private static long number(Parameters parameters, String name, long max) {

@@ -22,6 +22,7 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.error.Errors;
@@ -47,7 +48,8 @@ class ForeignEventsTest {
     ForeignEvents mapping =
         new ForeignEvents(parameters, new MappedMetrics(NamespaceDefinition.getDefaultInstance()));
     EventsBody parsed =
-        EventsBody.of(AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)));
+        EventsBody.of(
+            AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)), new RequestMemory());
     return ForeignEvents.isForeign(parameters, parsed)
         ? mapping.read(parsed, /* allSegment= */ false)
         : EventsDocument.read(parsed);

@@ -353,11 +353,16 @@ public final class RangeIntake implements WritePipeline {
 
     @Override
     boolean prepare() {
-      return admission.prefetch(submission, prefetch);
+      return submission.sender().hasLeft() || admission.prefetch(submission, prefetch);
     }
 
     @Override
     Attempt admit() {
+      if (submission.sender().hasLeft()) {
+        prefetch.release();
+        submission.respond(BatchResponses.senderLeft());
+        return Attempt.DONE;
+      }
       Verdict verdict = admission.submit(submission, prefetch);
       if (verdict instanceof Verdict.Admit admit) {
         groupAppend.add(new PendingWrite.Batch(admit));

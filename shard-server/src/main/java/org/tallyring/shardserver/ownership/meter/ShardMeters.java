@@ -173,10 +173,7 @@ public final class ShardMeters {
   /** Wraps a submission so that its response is recorded before it is sent. */
   public Submission counting(Submission submission) {
     Timer.Sample started = begin();
-    return new Submission(
-        submission.sessionId(),
-        submission.batch(),
-        submission.namespace(),
+    return submission.replyingTo(
         response -> {
           countResponse(submission.batch(), response);
           started.stop(Objects.requireNonNull(records.get(response.getOutcome())));

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -52,6 +53,7 @@ public final class RangeHandle implements EventSource {
   private final int rangeId;
   private final String shardId;
   private final Executor loop;
+  private final LongSupplier nanos;
   private final WriteBudgets budgets;
   private final StateMemory memory;
   private final ShardMeters meters;
@@ -72,6 +74,7 @@ public final class RangeHandle implements EventSource {
     this.rangeId = rangeId;
     this.shardId = shard.id();
     this.loop = executors.loop();
+    this.nanos = shard.environment()::nanos;
     this.budgets = budgets;
     this.memory = shard.environment().memory();
     this.meters = shard.meters();
@@ -132,8 +135,10 @@ public final class RangeHandle implements EventSource {
     if (counted == null) {
       return;
     }
+    long queuedAt = nanos.getAsLong();
     loop.execute(
         () -> {
+          budgets.inFlight().waited(queuedAt, nanos.getAsLong());
           ServingResources open = term.serving();
           if (open == null) {
             counted.respond(
@@ -144,13 +149,7 @@ public final class RangeHandle implements EventSource {
           } else if (term.holdsWritesBack(open) && disks.get().isEmpty()) {
             counted.respond(BatchResponses.flushing(rangeId));
           } else {
-            open.intake()
-                .submit(
-                    new Submission(
-                        counted.sessionId(),
-                        counted.batch(),
-                        counted.namespace(),
-                        response -> respond(counted, response)));
+            open.intake().submit(counted.replyingTo(response -> respond(counted, response)));
           }
         });
   }

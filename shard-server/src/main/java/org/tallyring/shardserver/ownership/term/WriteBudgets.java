@@ -25,14 +25,18 @@ public record WriteBudgets(InFlightBudget inFlight, Quotas quotas) {
       submission.respond(BatchResponses.tooManyBytes(namespace));
       return null;
     }
-    if (!inFlight.tryTake(bytes, namespaceBytes)) {
+    int charge = bytes + InFlightBudget.BYTES_PER_BATCH;
+    long namespaceCharge =
+        namespaceBytes + quota.batchesInFlight() * InFlightBudget.BYTES_PER_BATCH;
+    boolean shed = inFlight.mustShed(charge, namespaceCharge);
+    if (shed || !inFlight.tryTake(charge, namespaceCharge)) {
       quota.giveBackBytes(bytes);
-      submission.respond(BatchResponses.overloaded());
+      submission.respond(shed ? BatchResponses.shed() : BatchResponses.overloaded());
       return null;
     }
     return submission.beforeResponse(
         () -> {
-          inFlight.giveBack(bytes);
+          inFlight.giveBack(charge);
           quota.giveBackBytes(bytes);
         });
   }

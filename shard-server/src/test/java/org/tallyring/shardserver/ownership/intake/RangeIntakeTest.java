@@ -7,16 +7,20 @@ import static org.tallyring.shardserver.ownership.term.RangeHarness.batch;
 import static org.tallyring.shardserver.ownership.term.RangeHarness.deltas;
 import static org.tallyring.shardserver.ownership.term.RangeHarness.large;
 
+import io.grpc.Deadline;
 import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.memory.InFlightBudget;
@@ -49,6 +53,50 @@ final class RangeIntakeTest {
     harness.acknowledgeOne();
     assertThat(harness.takeAnswers()).containsExactly("1:APPLIED");
     assertThat(harness.count(range, "x")).isEqualTo(1);
+  }
+
+  @Test
+  void aBatchWhoseSenderHasLeftIsDroppedAndItsRetryCounts() {
+    AtomicBoolean cancelled = new AtomicBoolean();
+    for (Sender sender :
+        List.of(
+            new Sender(null, cancelled::get),
+            new Sender(Deadline.after(-1, TimeUnit.SECONDS), () -> false))) {
+      cancelled.set(false);
+      range.submit(
+          new Submission(
+              RangeHarness.session(A),
+              ReceivedBatch.of(batch(1, "x")),
+              RangeHarness.NAMESPACE,
+              sender,
+              harness.answers::add));
+      cancelled.set(true);
+      harness.settle();
+    }
+    assertThat(harness.takeAnswers()).containsExactly("1:DEADLINE", "1:DEADLINE");
+    assertThat(harness.entries()).isZero();
+
+    submit(A, batch(1, "x"));
+    harness.settle();
+    assertThat(harness.takeAnswers()).containsExactly("1:APPLIED");
+    assertThat(harness.count(range, "x")).isEqualTo(1);
+  }
+
+  @Test
+  void tinyBatchesCannotFillTheQueueOfALoop() {
+    RangeHarness small = new RangeHarness();
+    small.budget = new InFlightBudget(1 << 20, StateMemory.ofProcess());
+    RangeHandle owner = small.open();
+    for (int i = 0; i < 2_000; i++) {
+      owner.submit(
+          new Submission(
+              RangeHarness.session(i),
+              ReceivedBatch.of(batch(1, "x")),
+              RangeHarness.NAMESPACE,
+              small.answers::add));
+    }
+
+    assertThat(small.takeAnswers()).hasSizeGreaterThan(1_000).containsOnly("1:OVERLOADED");
   }
 
   @Test

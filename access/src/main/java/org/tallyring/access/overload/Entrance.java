@@ -1,0 +1,218 @@
+package org.tallyring.access.overload;
+
+import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.RequestNamespaces;
+import org.tallyring.proto.call.DirectMethods.Handler;
+import org.tallyring.proto.call.Tasks;
+import org.tallyring.proto.error.LoadShedding;
+import org.tallyring.proto.round.SmallReads;
+import org.tallyring.proto.v1.QueryRequest;
+
+/**
+ * Passes the calls of one server through {@link AdmissionControl}, and meters them. Thread-safe.
+ */
+public final class Entrance {
+  /** Built once, because a rejection must be cheap. Their retry delays are 0.5 to 1.5 s. */
+  private static final List<StatusRuntimeException> REJECTIONS =
+      IntStream.rangeClosed(10, 30)
+          .mapToObj(
+              step ->
+                  LoadShedding.error(
+                      "the server is overloaded, and has not started this call. Retry later, send less, or add nodes",
+                      Duration.ofMillis(50L * step)))
+          .toList();
+
+  /** Stands for a namespace that does not exist, or that exceeds {@link #MAX_LABELS}. */
+  private static final String OTHER = "(other)";
+
+  private static final int MAX_LABELS = 100;
+
+  private final AdmissionControl control;
+  private final MeterRegistry registry;
+  private final String server;
+
+  /** Callers choose the names, so only those that exist may reach the metrics and the log. */
+  private final AsyncLoadingCache<String, String> reportedNames;
+
+  private final Map<String, Counter> rejected = new ConcurrentHashMap<>();
+
+  /**
+   * Registers the meters.
+   *
+   * @param server the value of the {@code server} tag
+   * @param namespaces looks up a namespace, and fails if it does not exist
+   */
+  public Entrance(
+      AdmissionControl control,
+      MeterRegistry registry,
+      String server,
+      Function<String, CompletableFuture<?>> namespaces) {
+    this.control = control;
+    this.registry = registry;
+    this.server = server;
+    reportedNames =
+        Caffeine.newBuilder()
+            .maximumSize(10_000)
+            .expireAfterWrite(Duration.ofMinutes(1))
+            .executor(Runnable::run)
+            .buildAsync(
+                (name, executor) ->
+                    namespaces
+                        .apply(name)
+                        .handle((found, absent) -> absent == null ? name : OTHER));
+    rejected.put(OTHER, counter(OTHER));
+    Gauge.builder("tallyring.queued.calls", control, AdmissionControl::waiting)
+        .description("Calls that wait for admission in this process")
+        .tag("server", server)
+        .register(registry);
+    Gauge.builder("tallyring.concurrency.limit", control, AdmissionControl::limit)
+        .description("Adaptive limit on the weight of the calls that run in this process")
+        .tag("server", server)
+        .register(registry);
+  }
+
+  /**
+   * Starts or rejects a call, now or later.
+   *
+   * @param executor runs a decision that is made later, or on another thread
+   * @return must run when the call has ended or its caller has left
+   */
+  public Runnable enter(
+      String namespace,
+      CallClass kind,
+      Executor executor,
+      Runnable start,
+      Consumer<StatusRuntimeException> reject) {
+    var applicant =
+        new AdmissionControl.Applicant() {
+          /** Other threads may read a stale value, which is not their own thread either. */
+          @Nullable Thread entering = Thread.currentThread();
+
+          @Override
+          public void start() {
+            run(start);
+          }
+
+          @Override
+          public void reject() {
+            StatusRuntimeException rejection = rejection(namespace);
+            run(() -> reject.accept(rejection));
+          }
+
+          private void run(Runnable decision) {
+            if (Thread.currentThread().equals(entering)) {
+              decision.run();
+              return;
+            }
+            try {
+              executor.execute(decision);
+            } catch (RejectedExecutionException stopping) {
+              // The server closes its connections, which ends the call.
+            }
+          }
+        };
+    Runnable end = control.enter(namespace, kind, applicant);
+    applicant.entering = null;
+    return end;
+  }
+
+  /**
+   * Rejects a call for which {@link #enter} has no room, before a transport has prepared it.
+   *
+   * @return null if the call must enter
+   */
+  public @Nullable StatusRuntimeException tryReject(String namespace, CallClass kind) {
+    return control.tryReject(namespace, kind) ? rejection(namespace) : null;
+  }
+
+  /** Whether the process is in an episode of overload. */
+  public boolean isShedding() {
+    return control.isShedding();
+  }
+
+  /**
+   * Admits each read of a round separately, because a round can mix namespaces.
+   *
+   * @param executors chooses, on the thread of the round, where a read starts after a wait
+   */
+  public <Q extends MessageLite, R> Handler<Q, R> guard(
+      MethodDescriptor<Q, R> method, Supplier<Executor> executors, Handler<Q, R> handler) {
+    return (request, deadline, cancelled) -> {
+      CallClass kind = classOf(method, request);
+      if (kind == null) {
+        return handler.start(request, deadline, cancelled);
+      }
+      CompletableFuture<R> result = new CompletableFuture<>();
+      Runnable start =
+          () -> {
+            if (!result.isDone()) {
+              Tasks.run(
+                  () -> relay(handler.start(request, deadline, cancelled), result),
+                  result::completeExceptionally);
+            }
+          };
+      Runnable end =
+          enter(
+              RequestNamespaces.of(request),
+              kind,
+              Context.current().fixedContextExecutor(executors.get()),
+              start,
+              result::completeExceptionally);
+      var unused = result.whenComplete((response, failure) -> end.run());
+      return result;
+    };
+  }
+
+  private static <R> void relay(CompletableFuture<R> read, CompletableFuture<R> result) {
+    var unused = read.thenApply(result::complete).exceptionally(result::completeExceptionally);
+    var unusedCancellation = result.whenComplete((response, failure) -> read.cancel(false));
+  }
+
+  /** A general query may be a count or a rank. */
+  static @Nullable CallClass classOf(MethodDescriptor<?, ?> method, MessageLite request) {
+    CallClass kind = CallClass.of(method.getFullMethodName(), request.getSerializedSize());
+    if (kind != null && request instanceof QueryRequest query && SmallReads.isSmall(query)) {
+      return query.getRankOf().isEmpty() ? CallClass.SINGLE : CallClass.RANK;
+    }
+    return kind;
+  }
+
+  private StatusRuntimeException rejection(String namespace) {
+    var unused = reportedNames.get(namespace).thenAccept(this::countRejection);
+    return REJECTIONS.get(ThreadLocalRandom.current().nextInt(REJECTIONS.size()));
+  }
+
+  private void countRejection(String namespace) {
+    control.episodes().rejected(namespace);
+    boolean fits = rejected.size() <= MAX_LABELS || rejected.containsKey(namespace);
+    rejected.computeIfAbsent(fits ? namespace : OTHER, this::counter).increment();
+  }
+
+  private Counter counter(String namespace) {
+    return Counter.builder("tallyring.shed.calls")
+        .description("Calls rejected because the server is overloaded")
+        .tags("server", server, "namespace", namespace)
+        .register(registry);
+  }
+}

@@ -1,0 +1,249 @@
+package org.tallyring.access.overload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.testkit.Seed;
+
+/** Runs the queue in front of a simulated server that ends a fixed number of calls per tick. */
+final class CallQueueTest {
+  private static final int TICKS_PER_SECOND = 40;
+  private static final int TIMEOUT_TICKS = 2 * TICKS_PER_SECOND;
+  private static final int CAPACITY = 10;
+
+  private enum Outcome {
+    OPEN,
+    SERVED,
+    REJECTED,
+    TIMED_OUT
+  }
+
+  private final class Request {
+    final String namespace;
+    final CallClass kind;
+    final int arrival = now;
+    CallQueue.@Nullable Call<Request> call;
+    Outcome outcome = Outcome.OPEN;
+    boolean started;
+    int ticks;
+
+    Request(String namespace, CallClass kind) {
+      this.namespace = namespace;
+      this.kind = kind;
+    }
+
+    void end(Outcome result) {
+      if (outcome == Outcome.OPEN) {
+        outcome = result;
+        ticks = now - arrival;
+      }
+      if (call != null && result != Outcome.REJECTED) {
+        queue.end(call);
+      }
+    }
+  }
+
+  private final Random random = new Random(Seed.get());
+  private final Queue<Request> work = new ArrayDeque<>();
+  private final List<Request> requests = new ArrayList<>();
+  private final CallQueue<Request> queue =
+      new CallQueue<>(this::start, request -> request.end(Outcome.REJECTED));
+
+  /** These calls wait for a failover: they run, but take no work and do not end. */
+  private Predicate<Request> stuck = request -> false;
+
+  private int timeoutTicks = TIMEOUT_TICKS;
+  private int now;
+  private int unexpired;
+
+  private void start(Request request) {
+    assertThat(request.outcome).as("a call that has ended must not start").isEqualTo(Outcome.OPEN);
+    request.started = true;
+    if (!stuck.test(request)) {
+      work.add(request);
+    }
+  }
+
+  private void send(int calls, String namespace, CallClass kind) {
+    for (int i = 0; i < calls; i++) {
+      Request request = new Request(namespace, kind);
+      requests.add(request);
+      request.call = queue.add(namespace, kind, request);
+    }
+  }
+
+  /** Advances by one tick, and returns the number of calls that were served. */
+  private int tick() {
+    int served = Math.min(CAPACITY, work.size());
+    for (int i = 0; i < served; i++) {
+      work.remove().end(Outcome.SERVED);
+    }
+    now++;
+    while (unexpired < requests.size() && now - requests.get(unexpired).arrival >= timeoutTicks) {
+      requests.get(unexpired++).end(Outcome.TIMED_OUT);
+    }
+    queue.tick(/* tasksQueued= */ work.size() > CAPACITY, /* yields= */ false, 0);
+    return served;
+  }
+
+  /** Sends calls of one flow at a mean rate per tick, beside other traffic. */
+  private void run(int seconds, int perTick, CallClass kind, Runnable beside) {
+    for (int i = 0; i < seconds * TICKS_PER_SECOND; i++) {
+      send(random.nextInt(2 * perTick + 1), "flood", kind);
+      beside.run();
+      tick();
+    }
+  }
+
+  private void drain() {
+    run(10, 0, CallClass.SINGLE, () -> {});
+  }
+
+  private List<Outcome> outcomes(Predicate<Request> selected) {
+    return requests.stream().filter(selected).map(request -> request.outcome).toList();
+  }
+
+  private long count(Outcome outcome) {
+    return outcomes(request -> request.outcome == outcome).size();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 10, 50})
+  void anOverloadCostsOnlyItsExcess(int times) {
+    run(
+        30,
+        times * CAPACITY,
+        CallClass.SINGLE,
+        () -> assertThat(queue.waiting()).isLessThan(10_000));
+    drain();
+
+    assertThat(count(Outcome.SERVED)).isGreaterThan(30L * TICKS_PER_SECOND * CAPACITY * 95 / 100);
+    assertThat(requests)
+        .filteredOn(request -> request.arrival > 5 * TICKS_PER_SECOND)
+        .filteredOn(request -> request.outcome != Outcome.SERVED)
+        .as("the rest is rejected, and none of it has started")
+        .allMatch(request -> request.outcome == Outcome.REJECTED && !request.started)
+        .filteredOn(request -> request.ticks > 0)
+        .as("nearly all at once")
+        .hasSizeLessThan(requests.size() / 20);
+  }
+
+  @Test
+  void nothingIsRejectedTwoSecondsAfterAnOverload() {
+    run(10, 3 * CAPACITY, CallClass.SINGLE, () -> {});
+    int calm = now + 2 * TICKS_PER_SECOND;
+    run(10, CAPACITY / 2, CallClass.SINGLE, () -> {});
+    drain();
+
+    assertThat(outcomes(request -> request.arrival >= calm)).containsOnly(Outcome.SERVED);
+    assertThat(queue.needsTicks()).isFalse();
+  }
+
+  @Test
+  void anotherNamespaceIsServed() {
+    run(20, 10 * CAPACITY, CallClass.SINGLE, () -> send(2, "other", CallClass.SINGLE));
+    drain();
+
+    assertThat(outcomes(request -> request.namespace.equals("other"))).containsOnly(Outcome.SERVED);
+  }
+
+  @Test
+  void batchesYieldToTheSingleCallsOfTheirNamespace() {
+    run(20, 10 * CAPACITY, CallClass.BATCH, () -> send(CAPACITY / 2, "flood", CallClass.SINGLE));
+    drain();
+
+    assertThat(outcomes(request -> request.kind == CallClass.SINGLE)).containsOnly(Outcome.SERVED);
+    assertThat(outcomes(request -> request.kind == CallClass.BATCH))
+        .contains(Outcome.SERVED, Outcome.REJECTED);
+  }
+
+  @Test
+  void aFloodOfManyNamespacesIsShedToo() {
+    run(
+        30,
+        0,
+        CallClass.SINGLE,
+        () -> {
+          for (int i = 0; i < 3 * CAPACITY; i++) {
+            send(1, "tenant-" + random.nextInt(10_000), CallClass.SINGLE);
+          }
+        });
+    drain();
+
+    assertThat(count(Outcome.SERVED)).isGreaterThan(30L * TICKS_PER_SECOND * CAPACITY * 9 / 10);
+  }
+
+  @Test
+  void aBurstPasses() {
+    timeoutTicks = 10 * TICKS_PER_SECOND;
+    send(2_000, "flood", CallClass.SINGLE);
+    drain();
+
+    assertThat(outcomes(request -> true)).containsOnly(Outcome.SERVED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 30})
+  void aThousandWaitingCallersPass(int ticksToArrive) {
+    timeoutTicks = 10 * TICKS_PER_SECOND;
+    IntUnaryOperator arrived = tick -> 1_000 * Math.min(tick, ticksToArrive) / ticksToArrive;
+    for (int served = 0; now < 30 * TICKS_PER_SECOND; served = tick()) {
+      send(
+          served + arrived.applyAsInt(now + 1) - arrived.applyAsInt(now),
+          "flood",
+          CallClass.SINGLE);
+    }
+    drain();
+
+    assertThat(outcomes(request -> true)).containsOnly(Outcome.SERVED);
+  }
+
+  @Test
+  void callsThatWaitForAFailoverDoNotShutOutTheOthers() {
+    timeoutTicks = 10 * TICKS_PER_SECOND;
+    stuck = request -> random.nextInt(3) == 0;
+    run(9, CAPACITY * 8 / 10, CallClass.SINGLE, () -> {});
+
+    assertThat(count(Outcome.REJECTED)).isZero();
+    assertThat(requests)
+        .filteredOn(request -> request.outcome == Outcome.SERVED)
+        .hasSizeGreaterThan(requests.size() * 6 / 10)
+        .allMatch(request -> request.ticks < TICKS_PER_SECOND / 2);
+  }
+
+  @Test
+  void callersWithShortTimeoutsAreStillServed() {
+    timeoutTicks = 12;
+    run(
+        20,
+        3 * CAPACITY,
+        CallClass.SINGLE,
+        () -> work.removeIf(request -> request.outcome != Outcome.OPEN));
+
+    assertThat(count(Outcome.SERVED)).isGreaterThan(20L * TICKS_PER_SECOND * CAPACITY * 8 / 10);
+  }
+
+  @Test
+  void tryRejectAgreesWithAdd() {
+    for (int i = 0; i < 10 * TICKS_PER_SECOND; i++) {
+      for (int call = 0; call < 3 * CAPACITY; call++) {
+        boolean rejects = queue.tryReject("flood", CallClass.SINGLE);
+        send(1, "flood", CallClass.SINGLE);
+        assertThat(requests.get(requests.size() - 1).outcome == Outcome.REJECTED)
+            .isEqualTo(rejects);
+      }
+      tick();
+    }
+    assertThat(count(Outcome.REJECTED)).isPositive();
+  }
+}
