@@ -15,6 +15,8 @@ import { wait } from "./wait.js";
 
 /** A longer list of keys is sent in a body. nginx limits a URI to 8 KiB by default. */
 const MAX_KEYS_IN_URI = 6_000;
+/** The retry budget of the queries that a server sheds: 100 retries, and one more per 10 successes. */
+const [MAX_RETRIES, RETRIES_PER_SUCCESS] = [100, 0.1];
 
 type QueryOptions = QueryParameters & CallOptions;
 type RankingOptions = QueryOptions & Pick<Query, "key">;
@@ -27,6 +29,7 @@ export class Client {
   readonly #reporter: FailureReporter;
   readonly #recorder: Recorder;
   readonly #decider: Decider;
+  #retries = MAX_RETRIES;
   #closed = false;
 
   /** Does no I/O, so it succeeds while the cluster is down. */
@@ -312,15 +315,18 @@ export class Client {
       for (let failures = 1; !this.#closed; failures++) {
         const { document, error, retryable, retryAfter } = await this.#transport.send(request, cancellation.signal);
         if (!error) {
+          this.#retries = Math.min(MAX_RETRIES, this.#retries + RETRIES_PER_SUCCESS);
           return document as Result;
         }
         if (error.message.includes("ranks_of: unknown field")) {
           const message = "the server is too old for the ranks of several keys. Upgrade its aggregators";
           throw new TallyringError("UPGRADE_REQUIRED", message);
         }
-        if (!retryable) {
+        const shed = document.limit === "load";
+        if (!retryable || (shed && this.#retries < 1)) {
           throw error;
         }
+        this.#retries -= shed ? 1 : 0;
         lastError = error;
         await sleep(Math.max(retryAfter, backoff(failures)), undefined, { signal: cancellation.signal });
       }

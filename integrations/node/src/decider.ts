@@ -20,6 +20,9 @@ const OUTAGES = [
   "INTERNAL",
 ];
 
+/** No quota fails open for this many milliseconds after the server has shed one. It exceeds the retry delay. */
+const FLOOD = 3_000;
+
 /**
  * Sends the writes whose callers wait for a count or for the decision on a quota. It has its own
  * recorder, so that no backlog delays them.
@@ -49,10 +52,12 @@ export class Decider {
       if (!(failure instanceof TallyringError && (failure.inDoubt || OUTAGES.includes(failure.reason)))) {
         throw failure;
       }
-      const mode = failOpen ? "open" : "closed";
+      // A flood must not switch off the limiter that is there to stop it.
+      const allowed = failOpen && performance.now() - this.recorder.shedAt > FLOOD;
+      const mode = allowed ? "open" : "closed";
       this.failed[mode]++;
       this.reporter.log(entry.increment, failure, "", `failed ${mode}`);
-      return { allowed: failOpen, headers: {}, failure };
+      return { allowed, headers: {}, failure };
     }
     const usage = entry.returned as Usage;
     if (usage.warning && !this.#warned.has(metric)) {

@@ -40,6 +40,8 @@ export interface RecorderSettings {
 export class Recorder implements ExitHook {
   /** Shared, because a stack trace for each dropped increment would slow the caller in an outage. */
   readonly bufferFull: TallyringError;
+  /** When the server last rejected a batch because of the namespace's load. */
+  shedAt = -Infinity;
   readonly #transport: Transport;
   readonly #reporter: FailureReporter;
   readonly #settings: RecorderSettings;
@@ -307,6 +309,9 @@ export class Recorder implements ExitHook {
   #scheduleRetry(batch: Batch, { status, document, error, retryable, retryAfter }: Attempt): void {
     const now = performance.now();
     this.#lastError = retryable ? error : undefined;
+    if (document.limit === "load") {
+      this.shedAt = now;
+    }
     this.#exitFlushFailed &&= error !== undefined;
     const onlyThisBatch = status === 500 || (status !== 429 && document.rows !== undefined);
     if (!retryable || onlyThisBatch || this.#settings.decides) {

@@ -35,6 +35,8 @@ export interface Document {
   code?: string;
   reason?: string;
   message?: string;
+  /** `load` if the server rejected the request because of its namespace's load. */
+  limit?: string;
   applied?: number;
   duplicate?: number;
   in_doubt?: number;

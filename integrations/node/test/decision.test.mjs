@@ -7,6 +7,15 @@ const daily = { maximum: 10, per: "day", timeout: 20_000 };
 const rejected = (reason, fields) =>
   respond(200, { applied: 0, duplicate: 0, rows: [{ index: 0, outcome: "rejected", reason }], ...fields });
 
+test("a quota fails open in an outage, but not in a flood", async (t) => {
+  for (const limit of [undefined, "load"]) {
+    const full = respond(507, { reason: "DISK_FULL", applied: 0 });
+    const { client } = connect(t, await fakeServer(t, [respond(429, { reason: "OVERLOADED", limit }), full]));
+    const { allowed, failure } = await client.tryAcquire("m", "a", { ...daily, failOpen: true });
+    assert.deepEqual([allowed, failure.reason], [limit === undefined, "DISK_FULL"]);
+  }
+});
+
 test("values wait for the retry of an earlier value", async (t) => {
   const server = await fakeServer(t, [
     disconnect,

@@ -12,6 +12,14 @@ test("require and import share their classes where Node.js can require an ES mod
   assert.equal(required.TallyringError === TallyringError, Boolean(process.features.require_module));
 });
 
+test("shed queries are retried only within a budget", async (t) => {
+  const server = await fakeServer(t, [respond(429, { reason: "OVERLOADED", limit: "load" })]);
+  const { client } = connect(t, server);
+  const calls = Array.from({ length: 50 }, () => assert.rejects(client.total("m"), { reason: "OVERLOADED" }));
+  await Promise.all(calls);
+  assert.equal(server.requests.length, 150);
+});
+
 test("each method requests its route, with exact numbers", async (t) => {
   const server = await fakeServer(t, [respond(200, { count: "9223372036854775807" })]);
   const { client } = connect(t, server);

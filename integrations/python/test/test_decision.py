@@ -29,6 +29,13 @@ class DecisionTest(ClientTestCase):
         self.assertEqual(first, retry)
         self.assertEqual(first[1], [{"metric": "m", "key": "a", "delta": 2, "event_id": "e"}])
 
+    def test_a_quota_fails_open_in_an_outage_but_not_in_a_flood(self):
+        overloaded = {"reason": "OVERLOADED"}
+        for document, allowed in (overloaded, True), (overloaded | {"limit": "load"}, False):
+            self.server.script += (429, document), applied(0, 507, reason="DISK_FULL")
+            quota = self.client().try_acquire("m", "a", 1, per="day", timeout=20, fail_open=True)
+            self.assertEqual((quota.allowed, quota.failure.reason), (allowed, "DISK_FULL"))
+
     def identities(self):
         return [request.identity for request in self.server.requests]
 

@@ -15,6 +15,13 @@ from tallyring._transport import Server
 
 
 class QueryTest(ClientTestCase):
+    @mock.patch("tallyring._transport.backoff", lambda _: 0)
+    def test_shed_queries_are_retried_only_within_a_budget(self):
+        self.server.default = 429, {"reason": "OVERLOADED", "limit": "load"}
+        with self.assertRaisesRegex(TallyringError, "^OVERLOADED"):
+            self.client().total("m", timeout=TIMEOUT)
+        self.assertEqual(len(self.server.requests), 101)
+
     def test_each_query_uses_its_route(self):
         client = self.client()
         start = datetime(2024, 5, 2, tzinfo=timezone.utc)

@@ -17,6 +17,8 @@ from ._transport import Transport
 
 # A batch is sent at once unless this many are pending.
 _PIPELINE = 2
+# No quota fails open for this long after the server has shed one. It exceeds the retry delay.
+_FLOOD_SECONDS = 3.0
 # The reasons for which a valid call gets no decision.
 _OUTAGES = (
     "DEADLINE",
@@ -76,6 +78,8 @@ class Decider(Recorder):
         """Fails open or closed, or raises an error that the application must correct."""
         if not error.in_doubt and error.reason not in _OUTAGES:
             raise error
+        # A flood must not switch off the limiter that is there to stop it.
+        allowed = allowed and monotonic() - self._shed_at > _FLOOD_SECONDS
         with self._lock:
             self.failed[bool(allowed)] += 1
         self.reporter.log(increment, error, outcome=f"failed {'open' if allowed else 'closed'}")

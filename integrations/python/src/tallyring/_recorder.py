@@ -71,6 +71,7 @@ class Recorder:
         self._first_threads: list[threading.Thread] = []
         self._failures = 0
         self._paused_until = 0.0
+        self._shed_at = float("-inf")
         self._values_until = float("-inf")
         self._is_gauge: dict[str | None, bool] = {}
         self._last_error: TallyringError | None = None
@@ -374,6 +375,8 @@ class Recorder:
         error = response.error()
         final = not response.retryable or (self.decides and error.reason == "BAD_CREDENTIALS")
         self._last_error = None if final else error
+        if response.shed:
+            self._shed_at = monotonic()
         if final:
             self._failures = 0
             batch.fail_request(response)

@@ -38,6 +38,9 @@ _IDLE_TIMEOUT = 5.0
 # The results of a probe, worst first.
 _SILENT, _INCOMPLETE, _COMPLETE = range(3)
 _MAX_RETRY_AFTER = 60.0
+# The retry budget of the queries that a server sheds: 100 retries, and one more per 10 successes.
+_MAX_RETRIES = 100.0
+_RETRIES_PER_SUCCESS = 0.1
 # Tallyring sends no higher status, unlike a CDN.
 _HIGHEST_STATUS = 507
 _REASON = re.compile("[A-Z][A-Z_]*")
@@ -103,6 +106,11 @@ class Response(NamedTuple):
         return "applied" in self.document or bool(_REASON.fullmatch(str(reason)))
 
     @property
+    def shed(self) -> bool:
+        """Whether the server rejected the request because of its namespace's load."""
+        return self.document.get("limit") == "load"
+
+    @property
     def retryable(self) -> bool:
         if self.status in (0, 408, 429, 502, 503, 504):
             return True
@@ -154,6 +162,7 @@ class Transport:
         self._closed = single_call
         self._detects_stalls = len(servers) > 1 and not single_call
         self._cluster = ""
+        self._retries = _MAX_RETRIES  # Concurrent updates can get lost, which does no harm.
         self._stalls = {each: StallDetector(partial(self._leave, each)) for each in servers}
         self._last_stall: tuple[Server | None, float] = None, 0.0
 
@@ -168,10 +177,15 @@ class Transport:
             else:
                 response = self.exchange(connection, method, path, body, deadline)
             if response.status == 200 and response.own:
+                self._retries = min(_MAX_RETRIES, self._retries + _RETRIES_PER_SUCCESS)
                 return response.document
             error = response.error()
             if not response.retryable or error.reason == "BAD_CREDENTIALS":
                 raise error
+            if response.shed:
+                if self._retries < 1:
+                    raise error
+                self._retries -= 1
             failures += 1
             delay = max(response.retry_after, backoff(failures))
             if monotonic() + delay >= deadline:

@@ -31,6 +31,7 @@ final class QuotaCall {
   private final Row row;
   private final Quota quota;
   private final CountedOutcome outcome;
+  private final long shedBefore;
 
   QuotaCall(ClientRuntime runtime, Row row, Quota quota) {
     this.runtime = runtime;
@@ -41,6 +42,7 @@ final class QuotaCall {
         row.kind() == Row.Kind.DELTA && row.time() == Row.UNTIMED
             ? null
             : "increment: has an event time, a value or amounts (expected: only a delta, with a quota)");
+    shedBefore = runtime.recorder().shedBatches();
     outcome = runtime.recorder().recordAndCount(row.withQuota(quota.toRowQuota()));
   }
 
@@ -123,10 +125,11 @@ final class QuotaCall {
     if (!cause.isRetryable() && !cause.isInDoubt() && !SERVER_FAILURES.contains(cause.reason())) {
       throw cause;
     }
-    String note = quota.failsOpen() ? "The quota failed open." : "The quota failed closed.";
-    runtime.undecided(quota.failsOpen()).add(new RecordFailure(row.toIncrement(), cause), 1, note);
-    QuotaResult failed =
-        new QuotaResult(quota.failsOpen(), 0, 0, Optional.empty(), Optional.of(cause));
+    // A flood must not switch off the limiter that is there to stop it.
+    boolean open = quota.failsOpen() && runtime.recorder().shedBatches() == shedBefore;
+    String note = open ? "The quota failed open." : "The quota failed closed.";
+    runtime.undecided(open).add(new RecordFailure(row.toIncrement(), cause), 1, note);
+    QuotaResult failed = new QuotaResult(open, 0, 0, Optional.empty(), Optional.of(cause));
     return new Decision(failed, Optional.empty(), Optional.empty(), 0);
   }
 }

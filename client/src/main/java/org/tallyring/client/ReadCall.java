@@ -18,6 +18,7 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
@@ -48,6 +49,7 @@ final class ReadCall<A> {
   private final Reachability reachability;
   private final Consumer<String> demote;
   private final Backoff backoff;
+  private final RetryBudget budget;
   private final Supplier<List<String>> candidates;
   private final Attempt<A> attempt;
   private final Duration attemptTimeout;
@@ -72,6 +74,7 @@ final class ReadCall<A> {
       Reachability reachability,
       Consumer<String> demote,
       Backoff backoff,
+      RetryBudget budget,
       Supplier<List<String>> candidates,
       Duration deadline,
       Duration attemptTimeout,
@@ -81,6 +84,7 @@ final class ReadCall<A> {
     this.reachability = reachability;
     this.demote = demote;
     this.backoff = backoff;
+    this.budget = budget;
     this.candidates = candidates;
     this.attempt = attempt;
     this.attemptTimeout = attemptTimeout;
@@ -150,6 +154,7 @@ final class ReadCall<A> {
             if (ServerOrder.lacksRanges(value)) {
               demote.accept(address);
             }
+            budget.succeeded();
             result.complete(value);
           }
 
@@ -184,7 +189,7 @@ final class ReadCall<A> {
                 failure));
         return;
       }
-    } else if (!isTransient(failure)) {
+    } else if (!isTransient(failure) || (LoadShedding.isCauseOf(failure) && !budget.tryRetry())) {
       result.completeExceptionally(
           TallyringException.definite(reason, ShardChannels.textOf(failure), failure));
       return;

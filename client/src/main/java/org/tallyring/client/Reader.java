@@ -72,6 +72,7 @@ final class Reader implements AutoCloseable {
   private final EventLoop loop;
   private final TimerThread timer;
   private final ServerOrder order = new ServerOrder();
+  private final RetryBudget retries = new RetryBudget();
   private final Executor callbacks;
   private final RandomGenerator random;
   private final Set<Operation> operations = ConcurrentHashMap.newKeySet();
@@ -189,6 +190,7 @@ final class Reader implements AutoCloseable {
         feed.reachability(),
         this::demote,
         new Backoff(FIRST_DELAY, MAX_DELAY, random),
+        retries,
         candidates,
         timeout,
         attemptTimeout,

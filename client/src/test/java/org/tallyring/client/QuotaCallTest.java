@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Server;
@@ -20,8 +21,11 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
@@ -208,6 +212,49 @@ final class QuotaCallTest {
     assertThat(awaited.allowed()).isTrue();
     assertThat(client.failedClosed()).isEqualTo(1);
     assertThat(client.bytesInFlight()).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SHED", "OVERLOADED"})
+  void aQuotaFailsOpenInAnOutageButNotInAFlood(Fault fault) throws Exception {
+    connect();
+    AtomicInteger attempts = new AtomicInteger();
+    cluster.faults(
+        request -> {
+          attempts.incrementAndGet();
+          return fault;
+        });
+    FutureTask<Decision> call =
+        new FutureTask<>(() -> client.decide("clicks", "a", PATIENT.failOpen()));
+    Thread caller = new Thread(call);
+    caller.start();
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              loop.advance(Duration.ofMillis(50));
+              return attempts.get() > 1;
+            });
+
+    caller.interrupt();
+
+    assertThat(call.get().allowed()).isEqualTo(fault == Fault.OVERLOADED);
+  }
+
+  @Test
+  void shedReadsAreRetriedOnlyWithinABudget() {
+    connect();
+    cluster.shedsReads = true;
+    CompletableFuture<Throwable> failure =
+        CompletableFuture.supplyAsync(
+            () -> catchThrowable(() -> client.count("clicks", "first")),
+            task -> new Thread(task).start());
+
+    assertThat(finish(failure, Duration.ofMillis(50)))
+        .isInstanceOfSatisfying(
+            TallyringException.class,
+            error -> assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED));
+    assertThat(cluster.shedReads).hasValue(RetryBudget.MAX_RETRIES + 1);
   }
 
   @Test

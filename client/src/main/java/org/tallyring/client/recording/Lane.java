@@ -235,6 +235,9 @@ final class Lane {
         }
         batch.pendingOn = null;
         batch.rejection = Rejection.of(response, batch.columns.rows());
+        if (batch.rejection.shed()) {
+          counts.shedBatch();
+        }
         if (response.getOutcome() != RecordStreamResponse.Outcome.OUTCOME_REFUSED) {
           batch.inDoubt = true;
         }

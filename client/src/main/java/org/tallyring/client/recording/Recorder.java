@@ -160,6 +160,11 @@ public final class Recorder {
     return lanes == null ? notReady("before the timeout of its quota") : CountedOutcome.abandoned();
   }
 
+  /** How often a shard has rejected a batch because of this namespace's load. */
+  public long shedBatches() {
+    return counts.shedBatches();
+  }
+
   /** The failure that stopped recording from a source; null if there is none. */
   public @Nullable TallyringException broken() {
     return results.broken();

@@ -27,6 +27,7 @@ final class RecordingCounts {
   private final LongAdder inDoubt = new LongAdder();
   private final LongAdder aboveMaximum = new LongAdder();
   private final LongAdder repeatedBatches = new LongAdder();
+  private final LongAdder shedBatches = new LongAdder();
   private final List<LongConsumer> durationListeners = new CopyOnWriteArrayList<>();
 
   private final Map<ErrorReason, LongAdder> refused = new EnumMap<>(ErrorReason.class);
@@ -60,6 +61,14 @@ final class RecordingCounts {
 
   RecordTotals totals() {
     return new RecordTotals(applied.sum(), duplicate.sum(), failed.sum(), inDoubt.sum());
+  }
+
+  void shedBatch() {
+    shedBatches.increment();
+  }
+
+  long shedBatches() {
+    return shedBatches.sum();
   }
 
   void repeatedBatch() {

@@ -13,6 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
@@ -22,6 +23,7 @@ import org.tallyring.proto.v1.RecordStreamResponse;
  * @param kind the required reaction
  * @param reason the response's error reason
  * @param message the response's error message
+ * @param shed whether the shard rejected the batch because of its namespace's load
  * @param delay the retry delay; null if the response has none
  * @param hint the range's owner; null if the response names none
  * @param invalidRows the rejected rows; empty unless the kind is {@link Kind#ROWS}
@@ -32,6 +34,7 @@ record Rejection(
     Kind kind,
     ErrorReason reason,
     String message,
+    boolean shed,
     @Nullable Duration delay,
     @Nullable Route hint,
     BitSet invalidRows,
@@ -83,6 +86,7 @@ record Rejection(
         kind,
         reason,
         error.getMessage(),
+        LoadShedding.isCauseOf(failure),
         Errors.retryDelayOf(failure).map(Rejection::atLeastMinDelay).orElse(null),
         hint(Errors.metadataOf(failure)),
         invalid,
@@ -108,7 +112,7 @@ record Rejection(
       reasons.putIfAbsent(first, rowReasons.getOrDefault(invalid, reason));
       messages.putIfAbsent(first, rowMessages.getOrDefault(invalid, message));
     }
-    return new Rejection(kind, reason, message, delay, hint, rows, reasons, messages);
+    return new Rejection(kind, reason, message, shed, delay, hint, rows, reasons, messages);
   }
 
   /** Whether a later retry of the rejected rows may succeed. */

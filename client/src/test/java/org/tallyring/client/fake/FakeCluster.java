@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,10 @@ import org.tallyring.topology.range.RangeTable;
  * call them with the transport's lock held.
  */
 public final class FakeCluster implements AutoCloseable {
+  /** Whether counts are rejected because of their namespace's load. */
+  public volatile boolean shedsReads;
+
+  public final AtomicInteger shedReads = new AtomicInteger();
 
   private final List<FakeLedger> ledgers = new ArrayList<>();
   final EventLoop loop;

@@ -3,6 +3,7 @@ package org.tallyring.client.fake;
 import com.google.protobuf.Any;
 import com.google.rpc.BadRequest;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.Map;
 import org.tallyring.client.fake.FakeLedger.Row;
 import org.tallyring.client.fake.FakeLedger.Verdict;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -34,6 +36,9 @@ import org.tallyring.proto.v1.SourcePosition;
  * number and by event id. Event ids never expire.
  */
 final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase {
+
+  private static final StatusRuntimeException SHED =
+      LoadShedding.error("shed by the test", Duration.ofMillis(50));
 
   private final FakeCluster cluster;
   private final int shard;
@@ -110,6 +115,11 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
   @Override
   public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> reply) {
     cluster.received(shard);
+    if (cluster.shedsReads) {
+      cluster.shedReads.incrementAndGet();
+      reply.onError(Errors.fromProto(Errors.toProto(SHED)));
+      return;
+    }
     GetCountsResponse.Builder response =
         GetCountsResponse.newBuilder()
             .setLabel(
@@ -165,6 +175,8 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
             case OVERLOADED ->
                 rejected(
                     request, Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_OVERLOADED);
+            case SHED ->
+                reply(request, Outcome.OUTCOME_REFUSED).setError(Errors.toProto(SHED)).build();
             case IN_HANDOFF ->
                 reply(request, Outcome.OUTCOME_REFUSED)
                     .setError(

@@ -6,6 +6,8 @@ public enum Fault {
   NONE,
   /** Rejected with OVERLOADED, which is retryable. */
   OVERLOADED,
+  /** Rejected because of the namespace's load. */
+  SHED,
   /** Rejected because the range is being handed off. */
   IN_HANDOFF,
   /** Applied, but reported as in doubt. */
