@@ -40,6 +40,7 @@ final class ChaosIT {
           Fault.CUT_CLIENTS_FROM_SHARD,
           Fault.PAUSE_SHARD_BRIEFLY,
           Fault.PAUSE_SHARD_PAST_LEASE,
+          Fault.OVERLOAD,
           Fault.WIPE_CACHES,
           Fault.CORRUPT_CACHES);
 

@@ -264,6 +264,8 @@ public enum Fault {
         stage.scaleOut();
         stage.kill(controller);
       }),
+  /** Floods one aggregator, with callers that hang up. */
+  OVERLOAD(6, Stage::overload),
   /** Kills a node: a voter, a bookie, a shard and an aggregator. */
   KILL_MACHINE(20, stage -> stage.failMachine(stage::kill)),
   FREEZE_MACHINE(20, stage -> stage.failMachine(stage::pause)),
@@ -327,6 +329,7 @@ public enum Fault {
           CUT_CLIENTS_FROM_SHARD,
           CUT_SHARD_FROM_PEERS,
           CUT_SHARDS_ONE_WAY,
+          OVERLOAD,
           STALE_DISK,
           LOSE_DISK,
           CUT_OFF_FILE,

@@ -141,6 +141,11 @@ final class Stage {
     outlast(randomDuration(Duration.ofSeconds(4), Duration.ofSeconds(15)));
   }
 
+  void overload() {
+    List<ClusterApi> aggregators = cluster.aggregators();
+    new Flood(aggregators.get(random.nextInt(aggregators.size())), random.nextLong()).run();
+  }
+
   /** As {@link #failMachine}, for that node and another one. */
   void failTwoMachines(Consumer<String> failure) {
     failMachine(

@@ -1,0 +1,166 @@
+package org.tallyring.benchmarks.overload;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.tallyring.client.loop.NetworkLoop;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetRankRequest;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+
+/** Makes the calls of one namespace without retries, each at a random node. Thread-safe. */
+final class StubCalls implements AutoCloseable {
+  static final String METRIC = "clicks";
+  static final int KEYS = 20_000;
+
+  private static final WindowSelector ALL_TIME =
+      WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
+
+  /** What a caller sends. */
+  enum Load {
+    /** 50% single writes, 25% counts and 25% ranks. */
+    MIXED,
+    /** Writes of 100 increments. */
+    BATCHES,
+    /** Rankings with a random filter, which no cache has. */
+    SCANS
+  }
+
+  enum Outcome {
+    USEFUL,
+    REJECTED,
+    FAILED
+  }
+
+  private final NetworkLoop loop = NetworkLoop.start("stubs");
+  private final String namespace;
+  private final List<ManagedChannel> channels;
+  private volatile int liveNodes;
+
+  StubCalls(String namespace, List<String> addresses, Credentials credentials) {
+    this.namespace = namespace;
+    channels =
+        addresses.stream()
+            .map(address -> NettyChannelBuilder.forTarget(address, credentials.forChannel()))
+            .map(channel -> loop.connect(channel).directExecutor().build())
+            .toList();
+    liveNodes = channels.size();
+  }
+
+  /** Stops using the last node, as a load balancer would. */
+  void avoidLastNode() {
+    liveNodes = channels.size() - 1;
+  }
+
+  void start(Load load, Duration timeout, Consumer<Outcome> ended) {
+    int choice = load == Load.MIXED ? ThreadLocalRandom.current().nextInt(4) : 0;
+    if (load == Load.SCANS) {
+      QueryRequest scan =
+          QueryRequest.newBuilder()
+              .setNamespace(namespace)
+              .setMetric(METRIC)
+              .setWindow(ALL_TIME)
+              .setRankKeys(true)
+              .setK(10)
+              .setContains(
+                  ByteString.copyFromUtf8(
+                      String.valueOf(ThreadLocalRandom.current().nextInt(100_000))))
+              .build();
+      call(QueryServiceGrpc.getQueryMethod(), scan, timeout, ended);
+    } else if (choice == 2) {
+      GetCountsRequest count =
+          GetCountsRequest.newBuilder()
+              .setNamespace(namespace)
+              .setMetric(METRIC)
+              .setWindow(ALL_TIME)
+              .addKeys(anyKey())
+              .build();
+      call(CounterServiceGrpc.getGetCountsMethod(), count, timeout, ended);
+    } else if (choice == 3) {
+      GetRankRequest rank =
+          GetRankRequest.newBuilder()
+              .setNamespace(namespace)
+              .setMetric(METRIC)
+              .setWindow(ALL_TIME)
+              .setKey(anyKey())
+              .build();
+      call(TopKServiceGrpc.getGetRankMethod(), rank, timeout, ended);
+    } else {
+      call(
+          CounterServiceGrpc.getRecordMethod(),
+          write(load == Load.BATCHES ? 100 : 1),
+          timeout,
+          ended);
+    }
+  }
+
+  private RecordRequest write(int increments) {
+    byte[] id = new byte[16];
+    ThreadLocalRandom.current().nextBytes(id);
+    RecordRequest.Builder request =
+        RecordRequest.newBuilder().setNamespace(namespace).setRequestId(ByteString.copyFrom(id));
+    for (int i = 0; i < increments; i++) {
+      request.addIncrementsBuilder().setMetric(METRIC).setKey(anyKey());
+    }
+    return request.build();
+  }
+
+  static String key(int number) {
+    return "sku-" + number;
+  }
+
+  private static ByteString anyKey() {
+    return ByteString.copyFromUtf8(key(ThreadLocalRandom.current().nextInt(KEYS)));
+  }
+
+  private <Q, R> void call(
+      MethodDescriptor<Q, R> method, Q request, Duration timeout, Consumer<Outcome> ended) {
+    ManagedChannel channel = channels.get(ThreadLocalRandom.current().nextInt(liveNodes));
+    CallOptions options =
+        CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(method, options),
+        request,
+        new StreamObserver<>() {
+          @Override
+          public void onNext(R response) {}
+
+          @Override
+          public void onError(Throwable failure) {
+            ended.accept(
+                Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_OVERLOADED
+                    ? Outcome.REJECTED
+                    : Outcome.FAILED);
+          }
+
+          @Override
+          public void onCompleted() {
+            ended.accept(Outcome.USEFUL);
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    loop.close();
+  }
+}
