@@ -161,6 +161,20 @@ tests:
               summary: "shard-1 is overloaded and applies backpressure to producers."
               runbook: docs/guides/runbooks.md#tallyringoverloaded
 
+  - name: TallyringOverloaded by a namespace
+    interval: 15s
+    input_series:
+      - series: 'tallyring_shed_calls_total{cluster="c",instance="node-1",server="aggregator",namespace="shop"}'
+        values: '0+10x60'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: TallyringOverloaded
+        exp_alerts:
+          - exp_labels: {cluster: "c", instance: "node-1", namespace: "shop", severity: "warning"}
+            exp_annotations:
+              summary: "node-1 is overloaded and rejects calls of namespace shop."
+              runbook: docs/guides/runbooks.md#tallyringoverloaded
+
   - name: TallyringProducerIsWrong
     interval: 15s
     input_series:

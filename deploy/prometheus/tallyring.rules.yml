@@ -68,11 +68,15 @@ groups:
           runbook: docs/guides/runbooks.md#tallyringrangeslost
 
       - alert: TallyringOverloaded
-        expr: sum by (cluster, shard) (rate(tallyring_refused_increments_total{reason="OVERLOADED"}[5m])) > 0
+        expr: |
+          sum by (cluster, shard) (rate(tallyring_refused_increments_total{reason="OVERLOADED"}[5m])) > 0
+          or sum by (cluster, instance, namespace) (rate(tallyring_shed_calls_total[1m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.shard }} is overloaded and applies backpressure to producers."
+          summary: >-
+            {{ if $labels.namespace }}{{ $labels.instance }} is overloaded and rejects calls of namespace {{ $labels.namespace }}.
+            {{- else }}{{ $labels.shard }} is overloaded and applies backpressure to producers.{{ end }}
           runbook: docs/guides/runbooks.md#tallyringoverloaded
 
       - alert: TallyringProducerIsWrong
