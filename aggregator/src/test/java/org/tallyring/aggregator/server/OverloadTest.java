@@ -82,6 +82,15 @@ final class OverloadTest {
     }
   }
 
+  private List<String> shedCalls() {
+    return flood.keySet().stream()
+        .filter(
+            key ->
+                flood.get(key).isDone()
+                    && LoadShedding.isCauseOf(catchThrowable(flood.get(key)::get)))
+        .toList();
+  }
+
   private Socket connect() throws IOException {
     return new Socket(InetAddress.getLoopbackAddress(), running.aggregator.port());
   }
@@ -141,13 +150,8 @@ final class OverloadTest {
     }
     assertThat(running.get("/readyz").statusCode()).isEqualTo(200);
     List<String> rejected =
-        flood.keySet().stream()
-            .filter(
-                key ->
-                    flood.get(key).isDone()
-                        && LoadShedding.isCauseOf(catchThrowable(flood.get(key)::get)))
-            .toList();
-    assertThat(rejected).isNotEmpty().doesNotContainAnyElementsOf(received.keySet());
+        await().pollInSameThread().until(this::shedCalls, keys -> !keys.isEmpty());
+    assertThat(rejected).doesNotContainAnyElementsOf(received.keySet());
     assertThat(rejected)
         .map(key -> Errors.retryDelayOf(catchThrowable(flood.get(key)::get)).orElseThrow())
         .allSatisfy(
