@@ -19,6 +19,10 @@ public final class AdmissionControl {
   /** A task that waits this long for a thread has queued. */
   private static final Duration TICK = Duration.ofMillis(25);
 
+  // After a silence, which may be a pause of the process, the calls of that time arrive together.
+  private static final long SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long MAX_CATCH_UP_NANOS = Duration.ofSeconds(3).toNanos();
+
   private static final int NODE_SURGE_CALLS = 400;
 
   private static final AdmissionControl OF_PROCESS = withTimer();
@@ -50,6 +54,12 @@ public final class AdmissionControl {
 
   @GuardedBy("this")
   private boolean ticking;
+
+  @GuardedBy("this")
+  private long activeAt = System.nanoTime();
+
+  @GuardedBy("this")
+  private long caughtUpAt = activeAt;
 
   private final AtomicBoolean rangesBehind = new AtomicBoolean();
   private final AtomicBoolean scansBehind = new AtomicBoolean();
@@ -118,6 +128,7 @@ public final class AdmissionControl {
     CallQueue.Call<Applicant> call;
     List<Runnable> decided;
     synchronized (this) {
+      noteActivity();
       call = queueOf(kind).add(namespace, kind, applicant);
       if (!ticking && queueOf(kind).needsTicks()) {
         ticking = true;
@@ -168,6 +179,11 @@ public final class AdmissionControl {
       if (ticking) {
         afterTick.accept(this::tick);
       }
+      noteActivity();
+      if (activeAt - caughtUpAt < 0) {
+        queue.forgetGrowth();
+        scans.forgetGrowth();
+      }
       queue.tick(rangesBehind.getAndSet(false) || tasksQueued, /* yields= */ false, unread.get());
       scans.tick(
           scansBehind.getAndSet(false) || tasksQueued,
@@ -176,6 +192,15 @@ public final class AdmissionControl {
       decided = takeDecisions();
     }
     decided.forEach(Runnable::run);
+  }
+
+  @GuardedBy("this")
+  private void noteActivity() {
+    long now = System.nanoTime();
+    if (now - activeAt > SILENCE_NANOS) {
+      caughtUpAt = now + Math.min(now - activeAt, MAX_CATCH_UP_NANOS);
+    }
+    activeAt = now;
   }
 
   private synchronized void decide(Runnable decision) {

@@ -219,6 +219,11 @@ final class CallQueue<T> {
     return running >= ConcurrencyLimit.MIN || !shed.isEmpty() || !growth.isEmpty();
   }
 
+  /** Disregards the growth of the queue so far. */
+  void forgetGrowth() {
+    growth.restart();
+  }
+
   void setSurgeCalls(int calls) {
     surgeCalls = calls;
   }

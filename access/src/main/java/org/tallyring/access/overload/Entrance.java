@@ -27,6 +27,7 @@ import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.round.SmallReads;
+import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.QueryRequest;
 
 /**
@@ -189,13 +190,13 @@ public final class Entrance {
     var unusedCancellation = result.whenComplete((response, failure) -> read.cancel(false));
   }
 
-  /** A general query may be a count or a rank. */
+  /** A general query may be a count or a rank, and the series of one key needs no scan. */
   static @Nullable CallClass classOf(MethodDescriptor<?, ?> method, MessageLite request) {
     CallClass kind = CallClass.of(method.getFullMethodName(), request.getSerializedSize());
     if (kind != null && request instanceof QueryRequest query && SmallReads.isSmall(query)) {
       return query.getRankOf().isEmpty() ? CallClass.SINGLE : CallClass.RANK;
     }
-    return kind;
+    return request instanceof GetSeriesRequest ? CallClass.RANK : kind;
   }
 
   private StatusRuntimeException rejection(String namespace) {

@@ -27,6 +27,10 @@ final class QueueGrowth {
     growingTicks = growing ? Math.min(SUSTAINED_TICKS, growingTicks + 1) : 0;
   }
 
+  void restart() {
+    growingTicks = 0;
+  }
+
   boolean isSustained() {
     return growingTicks == SUSTAINED_TICKS;
   }

@@ -36,7 +36,7 @@ final class QueueProbes {
   /** Returns whether an earlier probe is still queued, and sends the next ones. */
   boolean sample() {
     boolean delayed = false;
-    for (Probe probe : probes) {
+    for (Probe probe : List.copyOf(probes)) {
       if (probe.queued) {
         delayed = true;
         continue;

@@ -13,10 +13,12 @@ import org.tallyring.proto.v1.ErrorReason;
  * a request is on the heap several times until it ends. A lone request always fits. Thread-safe.
  */
 public final class RequestMemory {
-  private static final int MAX_SMALL_BYTES = 64 << 10;
+  public static final int MAX_TINY_BYTES = 4 << 10;
+  public static final int MAX_SMALL_BYTES = 64 << 10;
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   // Separate, so that neither bulk writers nor the streams to a failed shard displace others.
+  private static final Share TINY = new Share(16);
   private static final Share SMALL = new Share(16);
   private static final Share LARGE = new Share(32);
   private static final Share STREAMED = new Share(16);
@@ -41,15 +43,15 @@ public final class RequestMemory {
 
   /** Starts the charge of a unary request. */
   public RequestMemory() {
-    this(SMALL);
+    this(TINY);
   }
 
   private RequestMemory(Share share) {
     this.share = share;
   }
 
-  /** Starts the charge of a batch that waits in its stream. */
-  public static RequestMemory ofStreamedBatch() {
+  /** Starts the charge of a message that waits in its stream. */
+  public static RequestMemory ofStreamedMessage() {
     return new RequestMemory(STREAMED);
   }
 
@@ -62,13 +64,14 @@ public final class RequestMemory {
     if (released) {
       return;
     }
-    if (share == SMALL && bytes + more > MAX_SMALL_BYTES) {
-      SMALL.used.addAndGet(-bytes);
-      LARGE.used.addAndGet(bytes);
-      share = LARGE;
+    long total = bytes + more;
+    Share fitting = total <= MAX_TINY_BYTES ? TINY : total <= MAX_SMALL_BYTES ? SMALL : LARGE;
+    if (share != STREAMED && share != fitting) {
+      clear();
+      share = fitting;
     }
-    bytes += more;
-    long used = share.used.addAndGet(more);
+    long used = share.used.addAndGet(total - bytes);
+    bytes = total;
     if (used > share.limit && used > bytes) {
       release();
       throw Errors.retryable(
@@ -79,10 +82,15 @@ public final class RequestMemory {
     }
   }
 
-  /** Releases all bytes, and ends the charge. */
-  public synchronized void release() {
+  /** Releases all bytes, so that the next message of a stream can be charged. */
+  public synchronized void clear() {
     share.used.addAndGet(-bytes);
     bytes = 0;
+  }
+
+  /** Releases all bytes, and ends the charge. */
+  public synchronized void release() {
+    clear();
     released = true;
   }
 }

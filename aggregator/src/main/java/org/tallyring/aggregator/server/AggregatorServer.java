@@ -149,8 +149,7 @@ public final class AggregatorServer implements AutoCloseable {
             .childChannelPipelineCustomizer(
                 pipeline -> {
                   newConnections.reachedLoop(pipeline.channel());
-                  EarlyRejections.install(
-                      pipeline, services.entrance(), security.certificates() != null);
+                  EarlyRejections.install(pipeline, services.entrance(), security);
                 })
             .service(
                 GrpcService.builder()

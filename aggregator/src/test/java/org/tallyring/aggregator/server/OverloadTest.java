@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.server;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -85,10 +86,12 @@ final class OverloadTest {
   private List<String> shedCalls() {
     return flood.keySet().stream()
         .filter(
-            key ->
-                flood.get(key).isDone()
-                    && LoadShedding.isCauseOf(catchThrowable(flood.get(key)::get)))
+            key -> requireNonNull(flood.get(key)).isDone() && LoadShedding.isCauseOf(failure(key)))
         .toList();
+  }
+
+  private Throwable failure(String key) {
+    return catchThrowable(requireNonNull(flood.get(key))::get);
   }
 
   private Socket connect() throws IOException {
@@ -136,7 +139,7 @@ final class OverloadTest {
               () -> {
                 sendFlood(50);
                 rejection.set(exchange(connection, write("default", "rest")));
-                return !rejection.get().contains("date:");
+                return !requireNonNull(rejection.get()).contains("date:");
               });
 
       assertThat(rejection.get())
@@ -153,7 +156,7 @@ final class OverloadTest {
         await().pollInSameThread().until(this::shedCalls, keys -> !keys.isEmpty());
     assertThat(rejected).doesNotContainAnyElementsOf(received.keySet());
     assertThat(rejected)
-        .map(key -> Errors.retryDelayOf(catchThrowable(flood.get(key)::get)).orElseThrow())
+        .map(key -> Errors.retryDelayOf(failure(key)).orElseThrow())
         .allSatisfy(
             delay -> assertThat(delay).isBetween(Duration.ofMillis(500), Duration.ofMillis(1_500)));
     await()
@@ -183,10 +186,12 @@ final class OverloadTest {
       connection.getOutputStream().write(write("default", "left").getBytes(US_ASCII));
       await().until(() -> received.containsKey("left"));
     }
-    Context call = received.get("left");
+    Context call = requireNonNull(received.get("left"));
     await().until(call::isCancelled);
 
-    assertThat(call.getDeadline().isExpired()).as("it ended before its deadline").isFalse();
+    assertThat(requireNonNull(call.getDeadline()).isExpired())
+        .as("it ended before its deadline")
+        .isFalse();
   }
 
   @Test

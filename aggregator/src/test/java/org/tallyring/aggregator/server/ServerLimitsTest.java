@@ -45,11 +45,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordStreamRequest;
+import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** Tests the limits on calls, resets, connections and header size. No cluster is needed. */
@@ -228,6 +231,37 @@ final class ServerLimitsTest {
             .POST(HttpRequest.BodyPublishers.ofString("]".repeat(bytes)))
             .build(),
         HttpResponse.BodyHandlers.ofString());
+  }
+
+  @Test
+  void aStreamedMessageThatDoesNotFitTheHeapEndsItsStream() {
+    RequestMemory others = RequestMemory.ofStreamedMessage();
+    others.add(Runtime.getRuntime().maxMemory());
+    try {
+      CompletableFuture<Throwable> failure = new CompletableFuture<>();
+      CounterServiceGrpc.newStub(channel)
+          .recordStream(
+              new StreamObserver<>() {
+                @Override
+                public void onNext(RecordStreamResponse response) {}
+
+                @Override
+                public void onError(Throwable cause) {
+                  failure.complete(cause);
+                }
+
+                @Override
+                public void onCompleted() {}
+              })
+          .onNext(RecordStreamRequest.getDefaultInstance());
+
+      assertThat(Errors.reasonOf(failure.join()))
+          .as("%s", failure.join())
+          .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    } finally {
+      others.release();
+    }
+    await().until(() -> gauge("tallyring.calls") == 0);
   }
 
   @Test

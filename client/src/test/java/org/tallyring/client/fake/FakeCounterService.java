@@ -3,7 +3,6 @@ package org.tallyring.client.fake;
 import com.google.protobuf.Any;
 import com.google.rpc.BadRequest;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -37,8 +36,8 @@ import org.tallyring.proto.v1.SourcePosition;
  */
 final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase {
 
-  private static final StatusRuntimeException SHED =
-      LoadShedding.error("shed by the test", Duration.ofMillis(50));
+  private static final com.google.rpc.Status SHED =
+      Errors.toProto(LoadShedding.error("shed by the test", Duration.ofMillis(50)));
 
   private final FakeCluster cluster;
   private final int shard;
@@ -117,7 +116,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
     cluster.received(shard);
     if (cluster.shedsReads) {
       cluster.shedReads.incrementAndGet();
-      reply.onError(Errors.fromProto(Errors.toProto(SHED)));
+      reply.onError(Errors.fromProto(SHED));
       return;
     }
     GetCountsResponse.Builder response =
@@ -175,8 +174,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
             case OVERLOADED ->
                 rejected(
                     request, Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_OVERLOADED);
-            case SHED ->
-                reply(request, Outcome.OUTCOME_REFUSED).setError(Errors.toProto(SHED)).build();
+            case SHED -> reply(request, Outcome.OUTCOME_REFUSED).setError(SHED).build();
             case IN_HANDOFF ->
                 reply(request, Outcome.OUTCOME_REFUSED)
                     .setError(

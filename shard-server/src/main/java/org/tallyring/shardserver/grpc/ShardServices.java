@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import io.grpc.BindableService;
 import io.grpc.ServerBuilder;
+import io.grpc.ServerInterceptors;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
@@ -72,7 +73,6 @@ public final class ShardServices implements AutoCloseable {
   private final AuthInterceptor auth;
 
   private final CallLimitInterceptor limit;
-  private final AdmissionInterceptor admission;
 
   /** Null if audit logging is disabled. */
   private final @Nullable AuditInterceptor audit;
@@ -105,7 +105,6 @@ public final class ShardServices implements AutoCloseable {
 
     auth = new AuthInterceptor(security.authenticator());
     limit = new CallLimitInterceptor(calls);
-    admission = new AdmissionInterceptor(entrance, () -> executor);
 
     CountsReader counts = new CountsReader(routing.fanOut, namespaces, clock);
     SeriesReader series = new SeriesReader(routing.fanOut, namespaces, clock);
@@ -201,7 +200,11 @@ public final class ShardServices implements AutoCloseable {
     Scheduler roundWriter = CallThreads.direct(routing.scheduler);
     services =
         List.of(
-            new CounterBinding(counter),
+            // Admin calls pass through up to three servers, and only the aggregator admits them.
+            () ->
+                ServerInterceptors.intercept(
+                    new CounterBinding(counter),
+                    new AdmissionInterceptor(entrance, () -> executor)),
             new ReadRoundService(
                 roundMethods, AuthorizationContext::requireCarried, () -> roundWriter),
             rangeEndpoint,
@@ -235,7 +238,6 @@ public final class ShardServices implements AutoCloseable {
     // The interceptor added last runs first.
     builder
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
-        .intercept(admission)
         .intercept(limit)
         .intercept(auth)
         .intercept(new ErrorInterceptor())

@@ -135,7 +135,7 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
     if (before == null) {
       after = router.route(session, batch, sender);
     } else {
-      RequestMemory memory = RequestMemory.ofStreamedBatch();
+      RequestMemory memory = RequestMemory.ofStreamedMessage();
       try {
         memory.add(batch.bytes().size() + InFlightBudget.BYTES_PER_BATCH);
       } catch (StatusRuntimeException noHeap) {

@@ -26,6 +26,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.CallClass;
 import org.tallyring.access.overload.Entrance;
 
@@ -45,21 +46,27 @@ public final class EarlyRejections extends ChannelDuplexHandler {
   /** The requests without a complete response. Responses must keep their order. */
   private int open;
 
+  /** Whether the normal path would authorize the connection's requests, as far as is known. */
+  private boolean trusted;
+
   private boolean informational;
   private boolean discarding;
   private @Nullable ChannelFuture lastWrite;
 
-  EarlyRejections(Entrance entrance) {
+  private EarlyRejections(Entrance entrance, boolean trusted) {
     this.entrance = entrance;
+    this.trusted = trusted;
   }
 
   /** Prepares a new connection, which gets the handler if it turns out to use HTTP/1. */
-  public static void install(ChannelPipeline pipeline, Entrance entrance, boolean tls) {
+  public static void install(ChannelPipeline pipeline, Entrance entrance, ServerSecurity security) {
+    Installer installer =
+        new Installer(new EarlyRejections(entrance, security.authenticator().isOpen()));
     // Either way it sees plaintext, ahead of the codec.
-    if (tls) {
-      pipeline.addLast(new Installer(entrance));
+    if (security.certificates() != null) {
+      pipeline.addLast(installer);
     } else {
-      pipeline.addFirst(new Installer(entrance));
+      pipeline.addFirst(installer);
     }
   }
 
@@ -82,7 +89,10 @@ public final class EarlyRejections extends ChannelDuplexHandler {
   }
 
   private @Nullable StatusRuntimeException rejectionOf(HttpRequest request) {
-    if (open > 0 || !entrance.isShedding() || (lastWrite != null && !lastWrite.isDone())) {
+    if (!trusted
+        || open > 0
+        || !entrance.isShedding()
+        || (lastWrite != null && !lastWrite.isDone())) {
       return null;
     }
     Matcher route = ROUTES.matcher(request.uri());
@@ -130,6 +140,7 @@ public final class EarlyRejections extends ChannelDuplexHandler {
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (message instanceof HttpResponse response) {
       informational = response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
+      trusted |= response.status().equals(HttpResponseStatus.TOO_MANY_REQUESTS);
     }
     if (message instanceof LastHttpContent && !informational) {
       open--;
@@ -142,11 +153,11 @@ public final class EarlyRejections extends ChannelDuplexHandler {
    * join before the first request is complete.
    */
   private static final class Installer extends ChannelInboundHandlerAdapter {
-    private final Entrance entrance;
+    private final EarlyRejections handler;
     private int missingBytes = 4;
 
-    Installer(Entrance entrance) {
-      this.entrance = entrance;
+    Installer(EarlyRejections handler) {
+      this.handler = handler;
     }
 
     @Override
@@ -159,7 +170,7 @@ public final class EarlyRejections extends ChannelDuplexHandler {
         ChannelPipeline pipeline = context.pipeline();
         ChannelHandlerContext codec = pipeline.context(CombinedChannelDuplexHandler.class);
         if (codec != null) {
-          pipeline.addAfter(codec.name(), null, new EarlyRejections(entrance));
+          pipeline.addAfter(codec.name(), null, handler);
         }
         context.fireChannelRead(bytes);
         if (!context.isRemoved()) {

@@ -10,18 +10,20 @@ import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import com.linecorp.armeria.server.annotation.AnnotatedService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.StatusRuntimeException;
-import io.netty.util.AttributeKey;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.overload.CallClass;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.aggregator.grpc.RequestCharges;
+import org.tallyring.proto.call.Tasks;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 
 /**
  * Admits REST requests before their bodies are read: by the limit on calls in flight, by admission
@@ -37,8 +39,8 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   private static final int MAX_AWAITED_BYTES = 16 << 10;
 
-  private static final AttributeKey<RequestMemory> MEMORY =
-      AttributeKey.valueOf("tallyring-memory");
+  private static final String RECORD_STREAM =
+      "/" + CounterServiceGrpc.getRecordStreamMethod().getFullMethodName();
 
   /** There are only a few, and rendering one would cost more than the rest of a rejection. */
   private static final Map<StatusRuntimeException, AggregatedHttpResponse> REJECTIONS =
@@ -57,11 +59,6 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     server.decorator(service -> new RestLimit(service, calls, entrance));
   }
 
-  /** Returns the charge of a request, to which a route adds what it decompresses. */
-  public static RequestMemory memoryOf(ServiceRequestContext context) {
-    return Objects.requireNonNull(context.attr(MEMORY));
-  }
-
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
     if (context.config().service().as(GrpcService.class) != null) {
@@ -72,7 +69,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     }
     calls.begin();
     RequestMemory memory = new RequestMemory();
-    context.setAttr(MEMORY, memory);
+    RequestCharges.set(context, memory);
     CompletableFuture<?> ended = context.log().whenComplete();
     var unused =
         ended.thenRun(
@@ -123,19 +120,33 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   /** Charges a message while it arrives. From then on, the interceptor charges its decoded size. */
   private HttpResponse serveGrpc(ServiceRequestContext context, HttpRequest request)
       throws Exception {
+    if (context.path().equals(RECORD_STREAM)) {
+      // Its handler releases each message once it has passed it on.
+      RequestMemory memory = RequestMemory.ofStreamedMessage();
+      RequestCharges.set(context, memory);
+      var unused = context.log().whenComplete().thenRun(memory::release);
+      // A failure of the request itself would reset the stream, without a status.
+      return unwrap()
+          .serve(
+              context,
+              onArrival(
+                  context, request, bytes -> Tasks.run(() -> memory.add(bytes), context::cancel)));
+    }
     if (CallClass.of(context.path(), 0) == null) {
       return unwrap().serve(context, request);
     }
     RequestMemory memory = new RequestMemory();
     var unused = request.whenComplete().whenComplete((done, failure) -> memory.release());
-    return unwrap().serve(context, chargeOnArrival(context, request, memory));
+    return unwrap().serve(context, onArrival(context, request, memory::add));
   }
 
   private static HttpRequest charge(
       ServiceRequestContext context, HttpRequest request, RequestMemory memory) {
     long bytes = request.headers().contentLength();
-    if (bytes < 0) {
-      return request.isEmpty() ? request : chargeOnArrival(context, request, memory);
+    // Such a body is read only once it is admitted, so neither a queue nor a stalled upload counts.
+    if (bytes < 0
+        || (bytes > RequestMemory.MAX_TINY_BYTES && bytes <= RequestMemory.MAX_SMALL_BYTES)) {
+      return request.isEmpty() ? request : onArrival(context, request, memory::add);
     }
     // A body over the maximum gets its own error, which no retry would change.
     if (bytes <= context.maxRequestLength()) {
@@ -144,9 +155,9 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     return request;
   }
 
-  private static HttpRequest chargeOnArrival(
-      ServiceRequestContext context, HttpRequest request, RequestMemory memory) {
-    HttpRequest charged = request.peekData(data -> memory.add(data.length()));
+  private static HttpRequest onArrival(
+      ServiceRequestContext context, HttpRequest request, IntConsumer charge) {
+    HttpRequest charged = request.peekData(data -> charge.accept(data.length()));
     context.updateRequest(charged);
     return charged;
   }

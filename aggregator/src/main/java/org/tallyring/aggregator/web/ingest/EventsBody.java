@@ -94,7 +94,9 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
       case "gzip", "x-gzip" -> {
         try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
           ByteArrayOutputStream decompressed = new ByteArrayOutputStream();
-          for (byte[] piece; (piece = gzip.readNBytes(PIECE_BYTES)).length > 0; ) {
+          for (byte[] piece = gzip.readNBytes(PIECE_BYTES);
+              piece.length > 0;
+              piece = gzip.readNBytes(PIECE_BYTES)) {
             if (decompressed.size() + piece.length > RequestBody.MAX_BYTES) {
               throw HttpStatusException.of(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
             }

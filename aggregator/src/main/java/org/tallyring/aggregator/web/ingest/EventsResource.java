@@ -26,12 +26,12 @@ import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
+import org.tallyring.aggregator.grpc.RequestCharges;
 import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.Permission;
 import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RestAuthorizer;
-import org.tallyring.aggregator.web.http.RestLimit;
 import org.tallyring.aggregator.web.http.WriteKey;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
@@ -88,7 +88,7 @@ public final class EventsResource {
     try {
       context.addAdditionalResponseHeader(
           CLUSTER_HEADER, cluster.topology().topology().getClusterId());
-      byte[] bytes = EventsBody.decompress(body, RestLimit.memoryOf(context));
+      byte[] bytes = EventsBody.decompress(body, RequestCharges.of(context));
       if (!EventsBody.isBinaryCloudEvent(body)
           && Collections.disjoint(ForeignEvents.PARAMETERS, fields.all().keySet())) {
         SentEvents plain = PlainEvents.read(bytes);
@@ -114,7 +114,7 @@ public final class EventsResource {
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
     try {
-      EventsBody body = EventsBody.of(request, RestLimit.memoryOf(context));
+      EventsBody body = EventsBody.of(request, RequestCharges.of(context));
       WriteKey key = writeKey(request, body);
 
       if (NameRules.violation("writeKey", key.namespace()) != null) {
