@@ -35,6 +35,10 @@ public final class OwnerCalls {
   public static final Duration STALL_LIMIT = Duration.ofMinutes(2);
 
   private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
+
+  /** A restore fills the heads of ranges, so a heap can be full only until they are flushed. */
+  private static final Duration FLUSH_WAIT = Duration.ofSeconds(3);
+
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
@@ -90,7 +94,11 @@ public final class OwnerCalls {
           return Calls.toFuture(rpc.apply(peers.ranges(owner.get().getAddress()))).join();
         } catch (CompletionException e) {
           failure = Errors.fromProto(Errors.toProto(Errors.unwrap(e)));
-          if (!isRetryable(failure)) {
+          boolean mayAwaitFlush =
+              first || System.nanoTime() - firstFailureNanos < FLUSH_WAIT.toNanos();
+          if (!isRetryable(failure)
+              && !(mayAwaitFlush
+                  && Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_TOO_MANY_KEYS)) {
             throw failure;
           }
         }
