@@ -60,6 +60,19 @@ final class ArchitectureTest {
   }
 
   @Test
+  void theDecisionsOfAdmissionControlArePure() {
+    noClasses()
+        .that()
+        .haveNameMatching(".*\\.overload\\.(CallQueue|ConcurrencyLimit|QueueGrowth).*")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..", "io.grpc..")
+        .orShould()
+        .accessTargetWhere(AMBIENT_STATE)
+        .check(new ClassFileImporter().importUrls(MainClasses.in("access")));
+  }
+
+  @Test
   void doesNotDependOnZooKeeperBookKeeperOrTheShardServer() {
     noClasses()
         .should()

@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.tallyring.proto.thread.TimerThread;
 
 /**
@@ -23,18 +22,19 @@ public final class AdmissionControl {
   private static final long SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
   private static final long MAX_CATCH_UP_NANOS = Duration.ofSeconds(3).toNanos();
 
+  /** Three nodes together still let 1,000 callers wait. */
   private static final int NODE_SURGE_CALLS = 400;
 
-  private static final AdmissionControl OF_PROCESS = withTimer();
+  private static final AdmissionControl OF_PROCESS = new AdmissionControl();
 
   /** Receives the decision on a call, once, on any thread. Neither method may block or throw. */
-  public interface Applicant {
+  interface Applicant {
     void start();
 
     void reject();
   }
 
-  private final Consumer<Runnable> afterTick;
+  private final TimerThread timer = new TimerThread("admission-control");
   private final AtomicInteger unread = new AtomicInteger();
   private final QueueProbes probes = new QueueProbes();
   private final OverloadEpisodes episodes = new OverloadEpisodes(System::nanoTime);
@@ -64,18 +64,7 @@ public final class AdmissionControl {
   private final AtomicBoolean rangesBehind = new AtomicBoolean();
   private final AtomicBoolean scansBehind = new AtomicBoolean();
 
-  /** Creates an idle instance. {@code afterTick} runs a task one tick later. */
-  AdmissionControl(Consumer<Runnable> afterTick) {
-    this.afterTick = afterTick;
-  }
-
-  private static AdmissionControl withTimer() {
-    TimerThread timer = new TimerThread("admission-control");
-    return new AdmissionControl(
-        task -> {
-          var unused = timer.schedule(task, TICK);
-        });
-  }
+  private AdmissionControl() {}
 
   public static AdmissionControl ofProcess() {
     return OF_PROCESS;
@@ -132,7 +121,7 @@ public final class AdmissionControl {
       call = queueOf(kind).add(namespace, kind, applicant);
       if (!ticking && queueOf(kind).needsTicks()) {
         ticking = true;
-        afterTick.accept(this::tick);
+        var unused = timer.schedule(this::tick, TICK);
       }
       decided = takeDecisions();
     }
@@ -177,7 +166,7 @@ public final class AdmissionControl {
     synchronized (this) {
       ticking = queue.needsTicks() || scans.needsTicks();
       if (ticking) {
-        afterTick.accept(this::tick);
+        var unused = timer.schedule(this::tick, TICK);
       }
       noteActivity();
       if (activeAt - caughtUpAt < 0) {

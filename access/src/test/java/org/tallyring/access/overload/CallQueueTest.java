@@ -62,6 +62,7 @@ final class CallQueueTest {
   /** These calls wait for a failover: they run, but take no work and do not end. */
   private Predicate<Request> stuck = request -> false;
 
+  private boolean yields;
   private int timeoutTicks = TIMEOUT_TICKS;
   private int now;
   private int unexpired;
@@ -92,7 +93,7 @@ final class CallQueueTest {
     while (unexpired < requests.size() && now - requests.get(unexpired).arrival >= timeoutTicks) {
       requests.get(unexpired++).end(Outcome.TIMED_OUT);
     }
-    queue.tick(/* tasksQueued= */ work.size() > CAPACITY, /* yields= */ false, 0);
+    queue.tick(/* tasksQueued= */ work.size() > CAPACITY, yields, 0);
     return served;
   }
 
@@ -181,6 +182,26 @@ final class CallQueueTest {
     drain();
 
     assertThat(count(Outcome.SERVED)).isGreaterThan(30L * TICKS_PER_SECOND * CAPACITY * 9 / 10);
+  }
+
+  @Test
+  void aQueueThatYieldsRunsOnlyItsMinimum() {
+    run(5, 2 * CAPACITY, CallClass.SCAN, () -> {});
+    assertThat(queue.limit()).isGreaterThan(4 * ConcurrencyLimit.MIN);
+
+    yields = true;
+    run(5, 2 * CAPACITY, CallClass.SCAN, () -> {});
+    assertThat(queue.limit()).isEqualTo(ConcurrencyLimit.MIN);
+  }
+
+  @Test
+  void theBacklogOfAPausePassesAlthoughItArrivesGradually() {
+    timeoutTicks = 10 * TICKS_PER_SECOND;
+    run(1, 4 * CAPACITY, CallClass.SINGLE, queue::forgetGrowth);
+    run(20, CAPACITY / 3, CallClass.SINGLE, () -> {});
+    drain();
+
+    assertThat(outcomes(request -> true)).containsOnly(Outcome.SERVED);
   }
 
   @Test
