@@ -27,10 +27,12 @@ import org.tallyring.topology.window.Elapsed;
  * serialized and stored off it, one at a time and in the range's turn. Confined to the loop.
  *
  * <p>A snapshot is due when a replay would read many bytes or many entries: an idle range has small
- * entries, whose number dominates recovery time. Both triggers require the journal to be as large
- * as the last snapshot. So snapshots never write more than the journal does, and recovery reads at
- * most twice the state. The entry trigger fires at most every 15 s, to leave CPU to producers and
- * readers; recovery then replays up to 15 s of additional entries, bounded by the byte trigger.
+ * entries, whose number dominates recovery time. Every four batches count as an entry too, because
+ * one stored entry can have hundreds, and each request id is a batch in every range that it
+ * touches. Both triggers require the journal to be as large as the last snapshot. So snapshots
+ * never write more than the journal does, and recovery reads at most twice the state. The entry
+ * trigger fires at most every 15 s, to leave CPU to producers and readers; recovery then replays up
+ * to 15 s of additional entries, bounded by the byte trigger.
  *
  * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one.
  * Otherwise a deletion triggers none: {@link ErasureSchedule} requests two for all deletions of
@@ -64,6 +66,9 @@ final class SnapshotSchedule {
   /** Smaller reads of history files by a replay do not justify a snapshot. */
   private static final long MIN_REPLAY_READ_BYTES = 4 << 20;
 
+  /** Applying this many small batches takes about as long as reading an entry. */
+  private static final int BATCHES_PER_ENTRY = 4;
+
   private final int rangeId;
   private final RangeSettings settings;
   private final InstantSource clock;
@@ -92,8 +97,8 @@ final class SnapshotSchedule {
   private long begunAtMillis = Elapsed.LONG_AGO;
   private long storedAtMillis = Elapsed.LONG_AGO;
 
-  /** The number of entries since the last snapshot, and that snapshot's size. */
-  private long entries;
+  /** The cost of a replay since the last snapshot, in batches, and that snapshot's size. */
+  private long replayCost;
 
   private long snapshotBytes;
 
@@ -127,7 +132,7 @@ final class SnapshotSchedule {
 
   /** Resets the counts after a restore from a snapshot. */
   void restored(List<byte[]> chunks) {
-    entries = 0;
+    replayCost = 0;
     snapshotBytes = bytes(chunks);
   }
 
@@ -141,10 +146,12 @@ final class SnapshotSchedule {
     erasure.serve(range);
   }
 
-  /** Parts that share one stored entry count as one, because they cost one read. */
+  /** Parts that share one stored entry cost one read. */
   private void count(Position position, JournalEntry entry) {
     shares.count(position, entry);
-    entries += position.part() == 0 ? 1 : 0;
+    replayCost +=
+        Math.max(
+            position.part() == 0 ? BATCHES_PER_ENTRY : 0, entry.getBatches().getBatchesCount());
   }
 
   /** Counts an applied entry, and takes a snapshot if one is due. */
@@ -283,7 +290,7 @@ final class SnapshotSchedule {
     return journalBytes >= snapshotBytes
         && (journalBytes >= settings.snapshotBytes()
             || (Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, now)
-                && entries >= settings.snapshotEntries()));
+                && replayCost / BATCHES_PER_ENTRY >= settings.snapshotEntries()));
   }
 
   /** Stores the serialized snapshot while the loop keeps applying entries. */
@@ -292,7 +299,7 @@ final class SnapshotSchedule {
     Position position = range.applied();
     boolean erases = erasure.needsSnapshot(range);
     boolean erasurePending = erasure.isPendingAfterSnapshot(range);
-    entries = 0;
+    replayCost = 0;
     capturedWork = replayWork(range.engine());
     appliedSinceCapture = false;
     replayIsSlow = false;

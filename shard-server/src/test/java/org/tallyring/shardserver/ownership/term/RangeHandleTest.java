@@ -276,6 +276,19 @@ final class RangeHandleTest {
   }
 
   @Test
+  void manyBatchesInFewEntriesTriggerASnapshot() {
+    harness.settings = new RangeSettings(Long.MAX_VALUE, 10, Long.MAX_VALUE);
+    RangeHandle range = harness.open();
+    for (int session = 1; session <= 40; session++) {
+      harness.submit(range, session, batch(1, "a"));
+    }
+    harness.settle();
+
+    assertThat(harness.entries()).isLessThan(10);
+    assertThat(harness.store.record(RANGE).hasSnapshot()).isTrue();
+  }
+
+  @Test
   void entryCountDoesNotTriggerSoonAfterASnapshot() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 4, Long.MAX_VALUE);
     RangeHandle range = harness.open();
