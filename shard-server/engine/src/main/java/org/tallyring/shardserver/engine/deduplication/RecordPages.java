@@ -1,7 +1,10 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 import com.google.protobuf.ByteString;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,6 +25,9 @@ final class RecordPages {
 
   /** Each write copies a page. Only a page with a single record is larger. */
   private static final int PAGE_BYTES = 1024;
+
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private final ArrayList<byte[]> pages = new ArrayList<>();
 
@@ -156,7 +162,11 @@ final class RecordPages {
   }
 
   private static int compare(byte[] page, int start, byte[] key) {
-    return Arrays.compareUnsigned(page, start, start + ID_BYTES, key, 0, ID_BYTES);
+    // The first bytes nearly always differ, and comparing arrays has a high fixed cost.
+    int order = Long.compareUnsigned((long) LONGS.get(page, start), (long) LONGS.get(key, 0));
+    return order != 0
+        ? order
+        : Arrays.compareUnsigned(page, start, start + ID_BYTES, key, 0, ID_BYTES);
   }
 
   private static @Nullable ByteBuffer valueIfEqual(byte[] page, int start, byte[] key) {
