@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.tallyring.shardserver.coordination.curator.ServerProbe.THREADS;
 
 import com.google.common.base.Suppliers;
+import com.google.common.cache.CacheBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ConnectStringParser;
@@ -71,6 +73,16 @@ public final class ServerSelector implements HostProvider {
 
   private static final Map<ZooKeeper, ServerSelector> BY_SESSION =
       synchronizedMap(new WeakHashMap<>());
+
+  /**
+   * The responses to the current heartbeats, by server. The sessions of a process check at the same
+   * times and share them, because a heartbeat wakes a dozen threads.
+   */
+  private static final Map<InetSocketAddress, CountDownLatch> HEARTBEATS =
+      CacheBuilder.newBuilder()
+          .expireAfterWrite(HEARTBEAT_MILLIS / 2, MILLISECONDS)
+          .<InetSocketAddress, CountDownLatch>build()
+          .asMap();
 
   private final HostProvider servers;
   private final AtomicInteger failedSearches = new AtomicInteger();
@@ -136,7 +148,8 @@ public final class ServerSelector implements HostProvider {
             } catch (IOException | InterruptedException | RuntimeException e) {
               log.debug("Cannot check the ZooKeeper connection", e);
             }
-            LockSupport.parkNanos(MILLISECONDS.toNanos(HEARTBEAT_MILLIS));
+            long interval = MILLISECONDS.toNanos(HEARTBEAT_MILLIS);
+            LockSupport.parkNanos(interval - Math.floorMod(System.nanoTime(), interval));
           }
         });
   }
@@ -148,7 +161,7 @@ public final class ServerSelector implements HostProvider {
     }
     long timeout = Math.max(HEARTBEAT_MILLIS, (long) latencyMillis);
     long start = System.nanoTime();
-    CountDownLatch response = heartbeat(session);
+    CountDownLatch response = HEARTBEATS.computeIfAbsent(server, same -> heartbeat(session));
     // A heartbeat also waits behind the session's writes, so only the probe is evidence.
     silent =
         !response.await(timeout, MILLISECONDS)
@@ -156,7 +169,8 @@ public final class ServerSelector implements HostProvider {
                     .completeOnTimeout(Status.SILENT, 2 * timeout, MILLISECONDS)
                     .join()
                 == Status.SILENT
-            && response.getCount() > 0;
+            && response.getCount() > 0
+            && server.equals(connected);
     boolean leave =
         silent
             && search().filter(other -> !other.equals(server)).isPresent()
@@ -176,7 +190,16 @@ public final class ServerSelector implements HostProvider {
 
   private static CountDownLatch heartbeat(ZooKeeper session) {
     CountDownLatch response = new CountDownLatch(1);
-    session.exists("/", false, (code, path, context, stat) -> response.countDown(), null);
+    session.exists(
+        "/",
+        false,
+        (code, path, context, stat) -> {
+          // A session that leaves the server must not end the wait of the others.
+          if (code != Code.CONNECTIONLOSS.intValue()) {
+            response.countDown();
+          }
+        },
+        null);
     return response;
   }
 
