@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.overload.StubCalls.Load;
 import org.tallyring.benchmarks.overload.StubCalls.Outcome;
@@ -110,10 +108,7 @@ public final class OverloadRun implements Callable<Integer> {
           StubCalls calls = new StubCalls("default", cluster.aggregators(1), first.credentials());
           StubCalls other = new StubCalls("other", cluster.aggregators(1), first.credentials())) {
         client.namespaces().create("other", List.of(StubCalls.METRIC));
-        for (int key = 0; key < StubCalls.KEYS; key++) {
-          client.record(StubCalls.METRIC, StubCalls.key(key));
-        }
-        client.flush();
+        StubCalls.fill(client);
         measure(cluster, calls, other);
       }
       cluster.requireAlive();
@@ -126,7 +121,7 @@ public final class OverloadRun implements Callable<Integer> {
       throws IOException, InterruptedException {
     double capacity = 0;
     for (int second = 0; second <= warmUp; second += INTERVAL_SECONDS) {
-      capacity = waitingCallers(calls);
+      capacity = calls.waitingCallers(load, CALLERS, INTERVAL_SECONDS);
       System.err.printf(Locale.ROOT, "after %d s: %,.0f/s%n", second + INTERVAL_SECONDS, capacity);
     }
     System.out.printf(Locale.ROOT, "Capacity: %,.0f/s%n%n", capacity);
@@ -145,25 +140,6 @@ public final class OverloadRun implements Callable<Integer> {
     if (svg != null) {
       Files.writeString(svg, OverloadChart.svg(points));
     }
-  }
-
-  /** Returns the successes per second of one interval. */
-  private double waitingCallers(StubCalls calls) throws InterruptedException {
-    Multiset<Outcome> outcomes = ConcurrentHashMultiset.create();
-    Semaphore callers = new Semaphore(CALLERS);
-    long start = System.nanoTime();
-    while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(INTERVAL_SECONDS)) {
-      callers.acquire();
-      calls.start(
-          load,
-          Duration.ofSeconds(20),
-          outcome -> {
-            outcomes.add(outcome);
-            callers.release();
-          });
-    }
-    callers.acquire(CALLERS);
-    return outcomes.count(Outcome.USEFUL) * 1e9 / (System.nanoTime() - start);
   }
 
   private OverloadChart.Point offer(

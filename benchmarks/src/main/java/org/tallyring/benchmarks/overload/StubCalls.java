@@ -1,5 +1,7 @@
 package org.tallyring.benchmarks.overload;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -9,9 +11,11 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.tallyring.client.TallyringClient;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
@@ -68,6 +72,33 @@ final class StubCalls implements AutoCloseable {
   /** Stops using the last node, as a load balancer would. */
   void avoidLastNode() {
     liveNodes = channels.size() - 1;
+  }
+
+  /** Counts each key once. */
+  static void fill(TallyringClient client) {
+    for (int key = 0; key < KEYS; key++) {
+      client.record(METRIC, key(key));
+    }
+    client.flush();
+  }
+
+  /** Returns the successes per second of callers that each wait for their last call. */
+  double waitingCallers(Load load, int count, int seconds) throws InterruptedException {
+    Multiset<Outcome> outcomes = ConcurrentHashMultiset.create();
+    Semaphore callers = new Semaphore(count);
+    long start = System.nanoTime();
+    while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(seconds)) {
+      callers.acquire();
+      start(
+          load,
+          Duration.ofSeconds(20),
+          outcome -> {
+            outcomes.add(outcome);
+            callers.release();
+          });
+    }
+    callers.acquire(count);
+    return outcomes.count(Outcome.USEFUL) * 1e9 / (System.nanoTime() - start);
   }
 
   void start(Load load, Duration timeout, Consumer<Outcome> ended) {

@@ -11,12 +11,12 @@ import java.util.stream.Stream;
  * The CPU time of server processes up to an instant, in nanoseconds. JIT compilation is separate,
  * because for minutes it varies by more than a refresh costs.
  */
-record ServerCpu(long at, double work, double jit) {
+public record ServerCpu(long at, double work, double jit) {
 
   private static final double NANOS_PER_TICK = 1e7;
 
   /** Reads the CPU time of JVMs, on Linux. */
-  static ServerCpu of(Collection<Long> pids) {
+  public static ServerCpu of(Collection<Long> pids) {
     double total = 0;
     double jit = 0;
     for (long pid : pids) {
@@ -50,7 +50,7 @@ record ServerCpu(long at, double work, double jit) {
     }
   }
 
-  double coresSince(ServerCpu start) {
+  public double coresSince(ServerCpu start) {
     return (work - start.work) / (at - start.at);
   }
 

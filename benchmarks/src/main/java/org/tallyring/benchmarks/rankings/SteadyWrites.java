@@ -21,7 +21,7 @@ public final class SteadyWrites {
   private SteadyWrites() {}
 
   /** Writes until the measurement returns, and fails if the writer did. */
-  static void during(Writer writer, Runnable measurement) {
+  public static void during(Writer writer, Runnable measurement) {
     AtomicBoolean done = new AtomicBoolean();
     FutureTask<Boolean> writing =
         new FutureTask<>(
