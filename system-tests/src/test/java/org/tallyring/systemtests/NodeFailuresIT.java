@@ -106,6 +106,15 @@ final class NodeFailuresIT {
     startAndCompare();
   }
 
+  @Test
+  void aVoterWithoutItsVolumeDoesNotElectALaggingOne() {
+    cluster.role("node-3").kill9();
+    write();
+    killAll();
+    new MachineDisk(cluster, "bookie-2").startUnmountedWith("node-3");
+    startAndCompare();
+  }
+
   private static void write() {
     for (int i = 0; i < 10; i++) {
       count++;

@@ -91,6 +91,11 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private final Main main = new Main();
   private final ZooKeeperFiles files;
   private final String quorumHost;
+
+  /** ZooKeeper's file for a server that is meant to be empty. It deletes the file at its start. */
+  private final Path marker;
+
+  private final boolean hadMarker;
   private volatile boolean closing;
   private volatile boolean inQuorum;
 
@@ -190,7 +195,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     protected Election createElectionAlgorithm(int type) {
       QuorumCnxManager connections = createCnxnManager();
       connections.listener.start();
-      FirstElection election = new FirstElection(this, connections);
+      FirstElection election = new FirstElection(this, connections, marker, hadMarker);
       election.start();
       return election;
     }
@@ -250,6 +255,8 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private EnsembleZooKeeper(Path dataDir, String quorumHost) {
     files = new ZooKeeperFiles(dataDir);
     this.quorumHost = quorumHost;
+    marker = dataDir.resolve("initialize");
+    hadMarker = Files.exists(marker);
   }
 
   /**

@@ -206,6 +206,11 @@ public enum Fault {
   STALE_DISK(4, stage -> stage.rollBackDisk(stage::kill)),
   /** The same after all processes were killed. */
   KILL_CLUSTER_AND_STALE_DISK(2, stage -> stage.rollBackDisk(bookie -> stage.killCluster())),
+  /**
+   * Kills all nodes, one of them earlier. That one restarts first, with one that lacks its volume.
+   */
+  KILL_CLUSTER_AND_UNMOUNT_VOLUME(2, Stage::unmountVolume),
+
   /** Kills a bookie or node, deletes its data, and replaces its disk as an operator would. */
   LOSE_DISK(4, Stage::replaceDisk),
 
@@ -293,6 +298,7 @@ public enum Fault {
     return switch (this) {
       case KILL_CLUSTER,
           KILL_CLUSTER_AND_STALE_DISK,
+          KILL_CLUSTER_AND_UNMOUNT_VOLUME,
           KILL_BOOKIES_BUT_ONE,
           KILL_BOOKIES_BUT_ONE_20S,
           DISK_FULL ->

@@ -63,6 +63,8 @@ final class Stage {
           cluster.zookeepers().size() > 1;
       case KILL_ZOOKEEPER_LEADER -> cluster.zookeepers().size() > 1 && !cluster.isOfNodes();
       case KILL_MACHINE, FREEZE_MACHINE, PARTITION_MACHINE -> cluster.isOfNodes();
+      case KILL_CLUSTER_AND_UNMOUNT_VOLUME ->
+          cluster.isOfNodes() && cluster.zookeepers().size() == 3;
       case KILL_TWO_MACHINES, FREEZE_TWO_MACHINES -> cluster.zookeepers().size() == 5;
       // On nodes, these are impossible or the same as another fault.
       case KILL_SHARD,
@@ -345,6 +347,18 @@ final class Stage {
     hold(randomDuration(Duration.ofMillis(500), Duration.ofSeconds(6)));
     crash.accept(bookie);
     disk.rollBack(copy);
+  }
+
+  void unmountVolume() {
+    cluster.awaitRepairs();
+    String lagging = anyShard();
+    kill(lagging);
+    outlast(Duration.ofSeconds(2));
+    long begin = load.now();
+    killCluster();
+    new MachineDisk(cluster, any(peersOf(lagging)).replace("shard", "bookie"))
+        .startUnmountedWith(lagging.replace("shard", "node"));
+    faultDuration = faultDuration.plusNanos(load.now() - begin);
   }
 
   void replaceDisk() {

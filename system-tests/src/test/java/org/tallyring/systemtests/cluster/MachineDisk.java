@@ -1,16 +1,21 @@
 package org.tallyring.systemtests.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
+import org.tallyring.systemtests.process.TallyProcess;
 
 /** Rolls back or damages the data of a bookie and, in a node, of its ZooKeeper server. */
 public final class MachineDisk {
@@ -44,6 +49,39 @@ public final class MachineDisk {
     } finally {
       cluster.role(bookie).resume();
     }
+  }
+
+  /** Takes the data away from the ended process, until {@link #rollBack} gets the result. */
+  private Path unmount() {
+    try {
+      Path volume =
+          Files.createTempDirectory(
+              Files.createDirectories(Path.of(cluster.dataOf("copies"))), bookie);
+      for (int i = 0; i < directories.size(); i++) {
+        FileUtils.moveDirectory(directories.get(i).toFile(), volume.resolve("" + i).toFile());
+      }
+      return volume;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Starts this ended node without its volume, together with another one. Returns when it has been
+   * killed again and has its volume back.
+   */
+  public void startUnmountedWith(String other) {
+    String node = bookie.replace("bookie", "node");
+    Path volume = unmount();
+    cluster.restart(other);
+    cluster.restart(node);
+    TallyProcess empty = cluster.role(node);
+    await(node + " to abstain or to exit")
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> empty.stderr().contains("does not vote") || !empty.isAlive());
+    empty.kill9();
+    rollBack(volume);
+    assertThat(empty.stderr()).doesNotContain("ZooKeeper's leader is");
   }
 
   /** Replaces the data of the ended process with a copy. */
