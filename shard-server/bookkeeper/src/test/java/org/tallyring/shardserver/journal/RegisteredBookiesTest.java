@@ -11,6 +11,9 @@ import com.google.common.io.RecursiveDeleteOption;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.bookkeeper.client.BookKeeperAdmin;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryOneTime;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,6 +99,27 @@ final class RegisteredBookiesTest {
           assertThat(replay.state).as("range %d", range).isEqualTo(ENTRIES);
         }
       }
+    }
+  }
+
+  @Test
+  @SuppressWarnings("try") // LocalBookies declares Exception on close.
+  void aBookieThatWasReplacedWhileItLookedDeadStops() throws Exception {
+    try (LocalBookies cluster = new LocalBookies(directory);
+        CuratorFramework client =
+            CuratorFrameworkFactory.newClient(
+                cluster.zooKeeper.getConnectString(), new RetryOneTime(1))) {
+      JournalBookie frozen = cluster.startBookie("frozen");
+      client.start();
+      client.delete().forPath("/ledgers/available/frozen");
+      try (var journals =
+          BookKeeperJournals.connect(cluster.settings(), new InMemoryRangeStore())) {
+        assertThat(get(journals.bookies().remove("frozen", true))).isZero();
+      }
+
+      assertThatThrownBy(() -> get(frozen.stopped()))
+          .hasMessageContaining("was removed or replaced");
+      assertThat(frozen.status().writable()).isFalse();
     }
   }
 

@@ -51,7 +51,8 @@ final class GenerationUpdater implements AutoCloseable {
   /**
    * Starts the updates.
    *
-   * @param onFailure called when the metadata is stale, or cannot be checked because of a bug
+   * @param onFailure called when the metadata is stale or no longer lists the bookie, or cannot be
+   *     checked because of a bug
    */
   static GenerationUpdater start(
       MetadataGuard guard, CheckpointSource journal, Consumer<RuntimeException> onFailure) {
@@ -72,6 +73,7 @@ final class GenerationUpdater implements AutoCloseable {
       } else {
         guard.checkGeneration();
       }
+      guard.checkCookie();
       coveredAnnouncements = announcements;
       if (written) {
         guard.announceWrites();

@@ -215,6 +215,7 @@ public final class JournalBookie implements AutoCloseable {
     }
     // After a crash, the newest ledgers are known only now that the journal has been replayed.
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
+    retryWhileDisconnected(checks::checkCookie);
     Optional<PeerReplicas> peers =
         settings.listen().map(any -> new PeerReplicas(conf, registration));
     disk = closeOnStop(DiskGuard.start(meter, built, peers));

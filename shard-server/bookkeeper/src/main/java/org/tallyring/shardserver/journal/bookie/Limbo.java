@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import com.google.common.collect.ImmutableSortedSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,6 +19,19 @@ final class Limbo {
   private final Map<Long, Long> ends = new ConcurrentHashMap<>();
   private final Set<Long> damagedAtEnd = ConcurrentHashMap.newKeySet();
   private final Set<Long> fenced = ConcurrentHashMap.newKeySet();
+
+  /** The ledgers of the cluster at the start. A lower id that is missing has been deleted. */
+  private volatile ImmutableSortedSet<Long> existing = ImmutableSortedSet.of();
+
+  /**
+   * Sets the ids of all ledgers, before the bookie serves. The fence of a deleted ledger is gone
+   * with it, so the next append of a long-frozen owner would create the ledger again, and be
+   * acknowledged. A ledger that is just being created can count as deleted too, which makes its
+   * range reopen.
+   */
+  void fenceAllBut(ImmutableSortedSet<Long> ledgerIds) {
+    existing = ledgerIds;
+  }
 
   /** Adds a ledger that has a replica here, before the bookie serves. */
   void add(LedgerMetadata ledger) {
@@ -55,6 +69,8 @@ final class Limbo {
 
   /** Whether the metadata implies a fence, which a stale disk may lack. */
   boolean isFenced(long ledgerId) {
-    return fenced.contains(ledgerId);
+    // The owner that fences a ledger creates a later one.
+    return fenced.contains(ledgerId)
+        || (!existing.isEmpty() && ledgerId < existing.last() && !existing.contains(ledgerId));
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.journal.bookie;
 
+import com.google.common.collect.ImmutableSortedSet;
 import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.util.List;
@@ -38,6 +39,15 @@ final class ListedLedgers {
         }
       }
     }
+  }
+
+  /** The ids of all ledgers, whichever bookies they have. */
+  ImmutableSortedSet<Long> allIds() throws IOException {
+    ImmutableSortedSet.Builder<Long> ids = ImmutableSortedSet.naturalOrder();
+    for (LedgerRangeIterator ranges = manager.getLedgerRanges(TIMEOUT_MILLIS); ranges.hasNext(); ) {
+      ids.addAll(ranges.next().getLedgers());
+    }
+    return ids.build();
   }
 
   private boolean listsBookie(LedgerMetadata ledger) {

@@ -35,6 +35,7 @@ final class MetadataGuard implements AutoCloseable {
   static final String GENERATIONS = "/tallyring-bookies";
 
   private static final String ID_GENERATOR = "/ledgers/idgen";
+  private static final String COOKIES = "/ledgers/cookies";
   private static final int ANY_VERSION = -1;
 
   private final BookieSettings settings;
@@ -43,6 +44,9 @@ final class MetadataGuard implements AutoCloseable {
 
   /** The highest generation that ZooKeeper has acknowledged. */
   private long generation;
+
+  /** The transaction that created the bookie's cookie; 0 before the first check. */
+  private long cookieCreatedAt;
 
   private volatile @Nullable ZooKeeper session;
   private volatile boolean closed;
@@ -81,6 +85,29 @@ final class MetadataGuard implements AutoCloseable {
           "ZooKeeper has generation %d, and the bookie has %d".formatted(stored, generation));
     }
     return stored;
+  }
+
+  /**
+   * Checks that the bookie is still a member. A frozen one looks dead, so an operator can remove
+   * it.
+   *
+   * @throws IllegalStateException if its cookie is gone, or has been created again since the first
+   *     call
+   */
+  synchronized void checkCookie() throws IOException, KeeperException, InterruptedException {
+    ZooKeeper zooKeeper = connected();
+    if (cookieCreatedAt == 0) {
+      // Another session has just created it, perhaps at another server.
+      zooKeeper.sync(COOKIES, (code, path, context) -> {}, null);
+    }
+    Stat cookie = zooKeeper.exists(COOKIES + "/" + settings.id(), false);
+    if (cookie == null || (cookieCreatedAt != 0 && cookie.getCzxid() != cookieCreatedAt)) {
+      throw new IllegalStateException(
+          ("Bookie %s was removed or replaced while it was frozen or cut off, so its data cannot be used."
+                  + " Empty %s and start it again, unless another machine has taken its id")
+              .formatted(settings.id(), settings.directory()));
+    }
+    cookieCreatedAt = cookie.getCzxid();
   }
 
   /** Whether the disk is further behind ZooKeeper than a crash can leave it. */

@@ -113,6 +113,8 @@ final class ReplicaCheck implements AutoCloseable {
             unverified.add(ledger.getLedgerId());
           }
         });
+    // Afterwards, so that it covers a ledger that was deleted meanwhile.
+    limbo.fenceAllBut(listed.allIds());
     // A request to the previous process was about what that process reported.
     findings.remove(ReplicaFindings.ACCEPTED);
     findings.remove(ReplicaFindings.PROBLEM);

@@ -178,11 +178,17 @@ final class StaleReplicaIT {
     assertCompleteWithoutB();
   }
 
-  @Test
-  void aRolledBackBookieKeepsItsFence() throws Exception {
+  /** A rolled-back disk lacks the fence, as does one that has collected the deleted ledger. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestartedBookieKeepsTheFenceEvenOfADeletedLedger(boolean deleted) throws Exception {
     write(10);
     copyA();
     assertThat(recover()).isEqualTo(written);
+    if (deleted) {
+      writer.createLedger(2, 2, 2, DigestType.CRC32C, PASSWORD).close();
+      writer.deleteLedger(ledger.getId());
+    }
     stop("a", "b");
     rollBackA();
     start("a");
