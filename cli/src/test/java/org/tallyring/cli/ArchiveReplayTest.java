@@ -249,7 +249,9 @@ final class ArchiveReplayTest {
       Files.writeString(commit, Files.readString(commit).replace("has_origins", "unknown"));
     }
 
-    assertThat(shop.run(RECOVER).err()).contains("read them again: web");
+    var incomplete = shop.attempt(RECOVER);
+    assertThat(incomplete.err()).contains("read them again: web");
+    assertThat(incomplete.exitCode()).isEqualTo(3);
     assertThat(shop.fail(RECOVER + " --with-sources")).contains("Restore the backup again");
     shop.run(read);
     assertThat(total("shop")).isEqualTo(122);
@@ -306,6 +308,28 @@ final class ArchiveReplayTest {
     shop.run(RECOVER);
 
     assertThat(total("shop")).isEqualTo(135);
+  }
+
+  @Test
+  void aRecoveryStopsAtAMetricWhoseDefinitionTheArchiveLacks() {
+    backUp100AndArchive120("");
+    shop.run("metric create sales --scale 2 --namespace shop");
+    shop.run("record a --metric sales --delta 1.25 --namespace shop");
+    record("shop", 120, 140);
+    shop.run("restore --replace --namespace shop ~/backup");
+    shop.export("lake");
+
+    assertThat(shop.fail(RECOVER + " --create"))
+        .contains("tally metric create sales", "Nothing was skipped");
+    shop.run("metric create sales --namespace shop");
+    assertThat(shop.fail(RECOVER)).contains("amount: 1.25", "Nothing was skipped");
+    shop.run("metric delete sales --namespace shop --yes");
+    shop.run("metric create sales --scale 2 --namespace shop");
+    shop.run(RECOVER);
+
+    assertThat(total("shop")).isEqualTo(140);
+    assertThat(shop.counts("shop", "sales", WindowSelector.getDefaultInstance(), List.of("a")))
+        .containsExactly(125L);
   }
 
   @Test

@@ -216,11 +216,13 @@ public final class ReplayCommand implements Callable<Integer> {
       throw CliException.usage(
           "an event archive cannot be used with other files, a mapping, --preview, --source, --follow, --undo, --dry-run or --yes");
     }
+    ArchiveReplay replay;
     Replay.Totals totals;
     try (ObjectStore store = endpoint.store("FILE", files.get(0), console).get();
         TaskProgress progress =
             TaskProgress.of("replaying", "rows", console.terminal().err(), System.err)) {
-      totals = new ArchiveReplay(store, target, archive.settings(), rejections, progress::at).run();
+      replay = new ArchiveReplay(store, target, archive.settings(), rejections, progress::at);
+      totals = replay.run();
     } catch (IOException e) {
       throw CliException.failed(
           "cannot read "
@@ -230,7 +232,8 @@ public final class ReplayCommand implements Callable<Integer> {
               + ", then run the replay again",
           e);
     }
-    return report(null, totals, rejections);
+    int exitCode = report(null, totals, rejections);
+    return exitCode == ExitCode.DONE && replay.omittedRows() ? ExitCode.INPUT_REJECTED : exitCode;
   }
 
   private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {

@@ -61,6 +61,7 @@ public final class ArchiveReplay {
   private long read;
   private long restored;
   private long leftOut;
+  private boolean omittedRows;
 
   /** The progress is the number of rows that are read, and of those to read. */
   public ArchiveReplay(
@@ -112,10 +113,16 @@ public final class ArchiveReplay {
       } finally {
         // The next run may not read these commits again.
         work.selection.omissions().forEach(target.notes());
+        omittedRows = work.selection instanceof Recovery recovery && recovery.omitsRows();
       }
     } catch (TallyringException e) {
       throw ConnectorException.failed(e.getMessage() + ". Run the replay again to resume", e);
     }
+  }
+
+  /** Whether the run was a recovery that could not bring back every increment. */
+  public boolean omittedRows() {
+    return omittedRows;
   }
 
   private Work recovery(ArchiveCalls cluster, ArchiveCommit last, NamespaceDefinition existing)

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.export.archive.EventSink.Amount;
 import org.tallyring.files.Rejections;
 import org.tallyring.proto.internal.v1.ArchivedChange;
@@ -70,18 +71,22 @@ final class EventSender {
   /** Sends or rejects a row. Returns false if its amount rounds to 0. */
   boolean add(ArchivedRow row) {
     MetricDefinition metric = metrics.get(row.metric());
-    OptionalLong units =
-        metric == null ? OptionalLong.empty() : Decimals.minorUnits(row.amount(), metric);
+    if (metric == null) {
+      throw stop(
+          row,
+          "metric %s does not exist, and the archive lacks its definition, because no export ran between its creation and the loss. Create it as it was, with `tally metric create %1$s`"
+              .formatted(row.metric()));
+    }
+    OptionalLong units = Decimals.minorUnits(row.amount(), metric);
     if (units.isEmpty()) {
-      rejections.add(
-          "position " + row.position(),
-          metric == null
-              ? "metric " + row.metric() + " does not exist"
-              : "amount: "
-                  + row.amount().toPlainString()
-                  + " (expected: "
-                  + Decimals.rule(metric)
-                  + ")");
+      String problem =
+          "amount: %s (expected: %s)"
+              .formatted(row.amount().toPlainString(), Decimals.rule(metric));
+      if (sink instanceof RecoverySink) {
+        throw stop(
+            row, problem + ". Create metric " + row.metric() + " with the scale that it had");
+      }
+      rejections.add("position " + row.position(), problem);
       return true;
     }
     if (units.getAsLong() == 0 && !row.kind().equals(CountedRow.VALUE)) {
@@ -90,6 +95,13 @@ final class EventSender {
     sendBefore(row);
     held.add(new Amount(row, units.getAsLong()));
     return true;
+  }
+
+  /** A later row would move the positions past this one, and no replay would return to it. */
+  private static ConnectorException stop(ArchivedRow row, String problem) {
+    return ConnectorException.failed(
+        "the replay has stopped at position %d: %s. Nothing was skipped; run the replay again to resume"
+            .formatted(row.position(), problem));
   }
 
   /** Passes over a row whose key was deleted later. */

@@ -71,6 +71,10 @@ final class RecoveredSources {
     return isInPeriod;
   }
 
+  boolean omitsRows() {
+    return !skipped.isEmpty();
+  }
+
   List<String> omissions() {
     List<String> omissions = new ArrayList<>();
     if (!skipped.isEmpty()) {

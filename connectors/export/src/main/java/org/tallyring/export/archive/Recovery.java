@@ -257,6 +257,11 @@ final class Recovery implements RowSelection {
             .toList());
   }
 
+  /** Whether the target lacks increments that no option has excluded. */
+  boolean omitsRows() {
+    return !gaps().isEmpty() || sources.omitsRows();
+  }
+
   @Override
   public List<String> omissions() {
     List<String> omissions = new ArrayList<>(gaps());
