@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.net.ssl.HttpsURLConnection;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
@@ -123,7 +124,13 @@ final class S3HttpClient implements SdkHttpClient {
 
     private void check() {
       if (idleChecks.incrementAndGet() > CHECKS_PER_TIMEOUT) {
-        abort();
+        try {
+          abort();
+        } catch (RuntimeException e) {
+          // A task that throws is not repeated, and the upload would then hang.
+          LoggerFactory.getLogger(S3HttpClient.class)
+              .warn("Cannot abort a stalled upload; retrying", e);
+        }
       }
     }
 

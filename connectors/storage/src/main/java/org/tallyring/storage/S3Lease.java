@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -44,6 +45,7 @@ final class S3Lease implements AutoCloseable {
           new ThreadFactoryBuilder().setNameFormat("s3-lease").setDaemon(true).build());
 
   private volatile long renewedNanos;
+  private volatile @Nullable Throwable lastFailure;
 
   S3Lease(S3Client client, S3Location location, Duration term, LongSupplier nanoTime) {
     this.client = client;
@@ -123,8 +125,9 @@ final class S3Lease implements AutoCloseable {
           renewedNanos = startNanos;
         }
       }
-    } catch (SdkException retriedLater) {
-      // If no renewal succeeds, the next change fails in requireHeld.
+    } catch (RuntimeException | Error retriedLater) {
+      // A task that throws is not repeated. If no renewal succeeds, requireHeld reports this.
+      lastFailure = retriedLater;
     }
   }
 
@@ -139,7 +142,7 @@ final class S3Lease implements AutoCloseable {
       throw new StoreException(
           "the lock has expired, because the server was slow or unreachable, or this process was paused",
           "Check the connection to the server",
-          null);
+          lastFailure);
     }
   }
 

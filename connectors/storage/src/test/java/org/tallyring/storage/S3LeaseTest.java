@@ -63,6 +63,22 @@ final class S3LeaseTest {
   }
 
   @Test
+  void anExpiredLockReportsWhyItsRenewalFailed() throws IOException {
+    RuntimeException bug = new IllegalStateException("no credentials");
+    try (S3Lease holder = lease()) {
+      holder.acquire(note -> {});
+      bucket.duringNextPut =
+          () -> {
+            throw bug;
+          };
+      holder.renew();
+      now = TERM;
+
+      assertThatThrownBy(holder::requireHeld).hasCause(bug);
+    }
+  }
+
+  @Test
   void acquiringFailsIfTheLockExpiresMeanwhile() {
     bucket.duringNextPut = () -> now = TERM;
     try (S3Lease slow = lease()) {

@@ -2,18 +2,27 @@ package org.tallyring.shardserver.alert;
 
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Maps;
+import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
+import org.tallyring.shardserver.coordination.ConflictException;
+import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.event.AlertedNamespaces;
@@ -27,6 +36,8 @@ import org.tallyring.shardserver.ownership.term.EventSource;
  * webhook has a dispatcher only while it has work.
  */
 final class RangeWebhooks {
+
+  private static final Logger log = LoggerFactory.getLogger(RangeWebhooks.class);
 
   /** Delay that coalesces progress updates, so that a burst of alerts causes few writes. */
   private static final long SAVE_MILLIS = 200;
@@ -107,18 +118,34 @@ final class RangeWebhooks {
   }
 
   void start() {
-    store
-        .read(rangeId)
-        .whenComplete(
-            (read, failure) ->
-                executor.execute(
-                    () -> {
-                      if (failure == null) {
-                        resume(read);
-                      } else if (!closed) {
-                        executor.schedule(this::start, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-                      }
-                    }));
+    call(
+        () -> store.read(rangeId),
+        read -> {
+          if (read != null) {
+            resume(read);
+          } else if (!closed) {
+            executor.schedule(this::start, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+          }
+        });
+  }
+
+  /** Passes on the result of a call, or null after any failure, which the caller must retry. */
+  private <T> void call(Supplier<CompletableFuture<T>> call, Consumer<@Nullable T> next) {
+    var unused =
+        CompletableFuture.completedFuture(call)
+            .thenCompose(Supplier::get)
+            .whenComplete(
+                (result, failure) -> {
+                  Throwable cause = failure == null ? null : Errors.unwrap(failure);
+                  if (cause != null
+                      && !(cause instanceof CoordinationException
+                          || cause instanceof ConflictException
+                          || cause instanceof StatusRuntimeException)) {
+                    log.error(
+                        "range {}: the delivery of webhooks has failed; retrying", rangeId, cause);
+                  }
+                  executor.execute(() -> next.accept(result));
+                });
   }
 
   private void resume(Versioned<RangeDeliveries> read) {
@@ -172,9 +199,9 @@ final class RangeWebhooks {
   private void read() {
     int covered = wakeUps.get();
     long after = position;
-    source
-        .readAlerts(reads -> reads.alertedAfter(after))
-        .whenComplete((alerted, failure) -> executor.execute(() -> onRead(alerted, covered)));
+    call(
+        () -> source.readAlerts(reads -> reads.alertedAfter(after)),
+        alerted -> onRead(alerted, covered));
   }
 
   private void onRead(@Nullable AlertedNamespaces alerted, int covered) {
@@ -254,23 +281,18 @@ final class RangeWebhooks {
       return;
     }
     unsaved = false;
-    store
-        .compareAndSet(rangeId, known.version(), progress())
-        .whenComplete((written, failure) -> executor.execute(() -> saved(written)));
+    call(() -> store.compareAndSet(rangeId, known.version(), progress()), this::saved);
   }
 
   private void saved(@Nullable Versioned<RangeDeliveries> written) {
     if (written == null) {
       // A conflict or an unknown outcome: read the current version for the next attempt.
-      store
-          .read(rangeId)
-          .whenComplete(
-              (read, failure) ->
-                  executor.execute(
-                      () -> {
-                        stored = failure == null ? read : stored;
-                        executor.schedule(this::save, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-                      }));
+      call(
+          () -> store.read(rangeId),
+          read -> {
+            stored = read != null ? read : stored;
+            executor.schedule(this::save, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+          });
       return;
     }
     stored = written;

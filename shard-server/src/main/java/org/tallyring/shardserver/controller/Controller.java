@@ -175,6 +175,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
       case SUSPENDED ->
           log.debug("Disconnected from ZooKeeper; planning is paused until reconnected.");
       case LOST -> {
+        probation.sessionLost(shardId);
         // Hold the grace period open until it restarts: a view that arrives on reconnection must
         // fall within it.
         graceOver = false;

@@ -47,6 +47,9 @@ public final class ShardProbation {
     /** Whether it has lost its ranges by a failure, and has had none since. */
     boolean waits;
 
+    /** Whether it is this shard, and has lost its session, during which it saw no views. */
+    boolean lostSession;
+
     /** Null while it is not live, or a peer reports it. */
     @Nullable Long soundSince;
   }
@@ -72,6 +75,14 @@ public final class ShardProbation {
     this.isAway = isAway;
   }
 
+  /** Notes that this shard has lost its session. No view may ever show it as failed. */
+  void sessionLost(String shardId) {
+    History own = histories.get(shardId);
+    if (own != null) {
+      own.lostSession = true;
+    }
+  }
+
   /** Follows a view. Returns the live shards on probation, each with its number of failures. */
   SortedMap<String, Integer> follow(ClusterView view) {
     long now = nanos.getAsLong();
@@ -81,7 +92,8 @@ public final class ShardProbation {
         (id, history) -> {
           Member member = view.members().get(id);
           history.failedAt.removeIf(at -> now - at > RECENT_NANOS);
-          if (history.serves && member == null && !owners.contains(id)) {
+          if (history.serves && (member == null || history.lostSession) && !owners.contains(id)) {
+            history.lostSession = false;
             history.serves = false;
             history.waits = true;
             history.failedAt.add(now);

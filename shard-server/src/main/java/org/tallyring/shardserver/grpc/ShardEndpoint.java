@@ -11,6 +11,7 @@ import org.tallyring.access.DeniedCallInterceptor;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.shardserver.peer.ClusterHeader;
 
 /** The transport of a shard's services: its port, TLS, keepalive and connection limit. */
 public final class ShardEndpoint implements AutoCloseable {
@@ -40,6 +41,7 @@ public final class ShardEndpoint implements AutoCloseable {
       CallThreads callThreads,
       ServerSecurity security,
       ServerLimits limits,
+      ClusterHeader cluster,
       InstantSource clock) {
     this.services = services;
     this.callThreads = callThreads;
@@ -52,6 +54,7 @@ public final class ShardEndpoint implements AutoCloseable {
                     connections.of(NettyServerBuilder.forAddress(address, security.forServer())),
                     KEEPALIVE_TIME,
                     KEEPALIVE_TIMEOUT))
+            .intercept(cluster)
             // Added last, so it runs first.
             .intercept(new DeniedCallInterceptor(new DeniedCallLog(security, clock)))
             .maxInboundMetadataSize(limits.headerBytes())

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.peer;
 
 import io.grpc.CallOptions;
+import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -55,10 +56,12 @@ public final class PeerChannels implements AutoCloseable {
   /**
    * Creates a cache of network channels with a thread of their own, for calls that must be prompt.
    */
-  public static PeerChannels onOwnThread(Credentials credentials) {
+  public static PeerChannels onOwnThread(
+      Credentials credentials, ClientInterceptor... interceptors) {
     return new PeerChannels(
         address ->
             NettyChannelBuilder.forTarget(address, credentials.forChannel())
+                .intercept(interceptors)
                 .eventLoopGroup(OwnThread.LOOP)
                 .channelType(NioSocketChannel.class)
                 .directExecutor());
@@ -72,10 +75,12 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   /** Creates a cache of network channels. */
-  public static PeerChannels overNetwork(Credentials credentials) {
+  public static PeerChannels overNetwork(
+      Credentials credentials, ClientInterceptor... interceptors) {
     return new PeerChannels(
         address ->
             Grpc.newChannelBuilder(address, credentials.forChannel())
+                .intercept(interceptors)
                 .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES));
   }
 

@@ -33,6 +33,7 @@ import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.topology.name.KeyRules;
+import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.Resolved;
@@ -62,7 +63,6 @@ public final class CountsReader {
 
   public CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
     checkKeys(request.getKeysList());
-    TimeSelection selection = Selections.of(request.getWindow());
     long now = clock.millis();
     return namespaces
         .findWithMetric(request.getNamespace(), request.getMetric())
@@ -70,6 +70,9 @@ public final class CountsReader {
             namespace -> {
               Map<Integer, List<ByteString>> keys =
                   fanOut.byRange(namespace, request.getKeysList());
+              BucketWidth width = NamespaceDirectory.bucketWidth(namespace, request.getMetric());
+              TimeSelection selection =
+                  Selections.of(Selections.withExclusiveEnd(request.getWindow(), width));
               return counts(
                   request, selection, namespace, keys, now, KeptBuckets.EVERYTHING, MAX_ROUNDS);
             });

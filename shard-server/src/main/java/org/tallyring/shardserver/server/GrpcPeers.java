@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.server;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ClientInterceptor;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +16,7 @@ import org.tallyring.shardserver.admin.RangeListing;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.peer.ClusterHeader;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.PeerHandOffs;
 
@@ -33,10 +35,15 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
       TellTimeRequest.newBuilder().setPadding(ByteString.copyFrom(new byte[1_500])).build();
 
   GrpcPeers(String shardId, ClusterWatch watch, Credentials credentials) {
+    this(shardId, watch, credentials, new ClusterHeader(watch.view().config().getId()).sender());
+  }
+
+  private GrpcPeers(
+      String shardId, ClusterWatch watch, Credentials credentials, ClientInterceptor cluster) {
     this(
-        PeerChannels.overNetwork(credentials),
-        PeerChannels.onOwnThread(credentials),
-        new PeerHandOffs(shardId, watch, PeerChannels.overNetwork(credentials)));
+        PeerChannels.overNetwork(credentials, cluster),
+        PeerChannels.onOwnThread(credentials, cluster),
+        new PeerHandOffs(shardId, watch, PeerChannels.overNetwork(credentials, cluster)));
   }
 
   @Override

@@ -281,7 +281,7 @@ public final class Shard implements AutoCloseable {
       return ShardHealth.ISOLATED;
     }
     // A load balancer would otherwise return to a flapping node between its outages.
-    if (hasJoined() && controller.onProbation().containsKey(id)) {
+    if (lifecycle != null && controller.onProbation().containsKey(id)) {
       return ShardHealth.ON_PROBATION;
     }
     if (!servesItsShare(view())) {

@@ -44,6 +44,7 @@ import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.UsageSampler;
 import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.ownership.term.EventSource;
+import org.tallyring.shardserver.peer.ClusterHeader;
 import org.tallyring.shardserver.status.Problem;
 import org.tallyring.shardserver.status.StatusReports;
 
@@ -123,7 +124,13 @@ public final class ShardServer implements AutoCloseable {
     var address = new InetSocketAddress(settings.listen(), settings.port());
     this.endpoint =
         new ShardEndpoint(
-            address, services, threads, settings.security(), settings.limits(), clock);
+            address,
+            services,
+            threads,
+            settings.security(),
+            settings.limits(),
+            new ClusterHeader(coordination.watch().view().config().getId()),
+            clock);
     this.drain = new ShardDrain(settings.shardId(), coordination);
     this.alerts =
         new Alerts(

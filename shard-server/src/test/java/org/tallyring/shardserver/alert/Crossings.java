@@ -38,6 +38,9 @@ final class Crossings implements EventSource {
 
   int reads;
 
+  /** How many of the next reads throw. */
+  int bugs;
+
   Crossings(int rangeId) {
     this(rangeId, StorageFormat.LATEST);
   }
@@ -116,12 +119,18 @@ final class Crossings implements EventSource {
   @Override
   public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
     reads++;
+    if (bugs-- > 0) {
+      throw new IllegalStateException("a bug");
+    }
     return CompletableFuture.completedFuture(engine.reads().events(query));
   }
 
   @Override
   public <T> CompletableFuture<@Nullable T> readAlerts(Function<EngineReads, T> reader) {
     reads++;
+    if (bugs-- > 0) {
+      throw new IllegalStateException("a bug");
+    }
     return CompletableFuture.completedFuture(reader.apply(engine.reads()));
   }
 

@@ -154,6 +154,17 @@ class RangeWebhooksTest {
   }
 
   @Test
+  void aReadThatThrowsIsRetried() {
+    serve(owner(), targets(PAGER));
+    advance(Duration.ofSeconds(1));
+    range.bugs = 1;
+    range.cross(1);
+    advance(Duration.ofMinutes(1));
+
+    assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
+  }
+
+  @Test
   void theNextOwnerResumesFailedDeliveries() {
     RangeWebhooks first = owner();
     serve(first, targets(PAGER));

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.server;
 
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -8,8 +10,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
@@ -17,6 +21,8 @@ import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
+import org.tallyring.shardserver.peer.ClusterHeader;
+import org.tallyring.shardserver.peer.PeerChannels;
 
 /** Runs the contract over gRPC. */
 final class GrpcPeersTest extends PeersContractTest {
@@ -56,6 +62,22 @@ final class GrpcPeersTest extends PeersContractTest {
       stopPeer();
     }
     coordination.close();
+  }
+
+  @Test
+  void aShardRejectsThePeersOfAnotherCluster() {
+    assertThat(coordination.view().config().getId()).isNotEmpty();
+    try (PeerChannels foreign =
+        PeerChannels.overNetwork(
+            ServerSecurity.NONE.peers(), new ClusterHeader("another").sender())) {
+      assertThatThrownBy(
+              () ->
+                  foreign
+                      .ranges(peer().getAddress())
+                      .tellTime(TellTimeRequest.getDefaultInstance())
+                      .get())
+          .hasMessageContaining("belongs to another cluster");
+    }
   }
 
   @Override

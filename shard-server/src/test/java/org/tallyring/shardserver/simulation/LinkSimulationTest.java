@@ -128,6 +128,28 @@ final class LinkSimulationTest {
   }
 
   @Test
+  void aShardThatRejoinsWithANewSessionIsNotReadyOnProbation() {
+    run(
+        3,
+        run -> {
+          List<SimulatedShard> peers = new ArrayList<>(run.cluster.running());
+          SimulatedShard away = peers.remove(0);
+          peers.forEach(peer -> Run.cut(away.process, peer.process, ofSeconds(15)));
+          Run.cut(away.process, run.cluster.zooKeeper.port.process, ofSeconds(15));
+          run.timeline.runFor(ofSeconds(15));
+          run.timeline.runUntil(
+              () -> peers.get(0).coordination.watch().view().members().size() == 3,
+              FAULT,
+              () -> "it has not rejoined");
+          for (int check = 0; check < 8; check++) {
+            run.timeline.runFor(ofMillis(500));
+            assertThat(away.shard.isReady()).as("check %d", check).isFalse();
+          }
+          run.timeline.runUntil(away.shard::isReady, FAULT, () -> "it is still not ready");
+        });
+  }
+
+  @Test
   void aHandOffToAShardThatLosesZooKeeperDoesNotWaitForItsSession() {
     run(3, Run::abandonHandOff);
   }

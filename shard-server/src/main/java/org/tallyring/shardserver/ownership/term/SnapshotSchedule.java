@@ -334,26 +334,31 @@ final class SnapshotSchedule {
             },
             loop)
         .whenComplete((bytes, failure) -> throttle.finish())
-        .whenCompleteAsync(
-            (bytes, failure) -> {
-              inProgress = false;
-              meters.snapshotted(started, failure == null);
-              if (failure == null) {
-                snapshotBytes = bytes;
-                storedAtMillis = clock.millis();
-                erasure.snapshotStored(erases);
-                if (mustQueue(range)) {
-                  takeIfDue(range);
-                }
-              }
-              // A failure after a release or loss does not matter.
-              if (failure != null && serving.getAsBoolean()) {
-                failedAtMillis = clock.millis();
-                range.journal().discardPending(range.engine().history().files());
-                log.warn("range {}: cannot store the snapshot; retrying later", rangeId, failure);
-              }
-            },
-            loop);
+        // A task of the loop, because the future would swallow a failure of the next snapshot.
+        .whenComplete(
+            (bytes, failure) ->
+                loop.execute(
+                    () -> {
+                      inProgress = false;
+                      meters.snapshotted(started, failure == null);
+                      if (failure == null) {
+                        snapshotBytes = bytes;
+                        storedAtMillis = clock.millis();
+                        erasure.snapshotStored(erases);
+                        if (mustQueue(range)) {
+                          takeIfDue(range);
+                        }
+                      }
+                      // A failure after a release or loss does not matter.
+                      if (failure != null && serving.getAsBoolean()) {
+                        failedAtMillis = clock.millis();
+                        range.journal().discardPending(range.engine().history().files());
+                        log.warn(
+                            "range {}: cannot store the snapshot; retrying later",
+                            rangeId,
+                            failure);
+                      }
+                    }));
   }
 
   private CompletableFuture<Void> storeIfItFits(
