@@ -58,7 +58,10 @@ public final class EarlyRejections extends ChannelDuplexHandler {
     this.trusted = trusted;
   }
 
-  /** Prepares a new connection, which gets the handler if it turns out to use HTTP/1. */
+  /**
+   * Prepares a new connection, which gets this handler and an {@link IgnoredUpgrade} if it turns
+   * out to use HTTP/1.
+   */
   public static void install(ChannelPipeline pipeline, Entrance entrance, ServerSecurity security) {
     Installer installer =
         new Installer(new EarlyRejections(entrance, security.authenticator().isOpen()));
@@ -115,7 +118,6 @@ public final class EarlyRejections extends ChannelDuplexHandler {
         && HttpUtil.isKeepAlive(request)
         && !request.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)
         && !request.headers().contains(HttpHeaderNames.EXPECT)
-        && !request.headers().contains(HttpHeaderNames.UPGRADE)
         && !request.headers().contains(HttpHeaderNames.ORIGIN);
   }
 
@@ -171,6 +173,7 @@ public final class EarlyRejections extends ChannelDuplexHandler {
         ChannelHandlerContext codec = pipeline.context(CombinedChannelDuplexHandler.class);
         if (codec != null) {
           pipeline.addAfter(codec.name(), null, handler);
+          pipeline.addAfter(codec.name(), null, new IgnoredUpgrade());
         }
         context.fireChannelRead(bytes);
         if (!context.isRemoved()) {

@@ -69,6 +69,9 @@ final class ForeignEvents {
   private final Metrics metrics;
   private final MappedEvents events = new MappedEvents();
 
+  /** Whether an event that does not fit the mapping is rejected alone, instead of its request. */
+  private boolean rejectsSingly;
+
   /** By the default fields of a kind of object. */
   private final Map<Map<String, String>, Mapping> mappings = new HashMap<>();
 
@@ -113,6 +116,11 @@ final class ForeignEvents {
         objects.add(object);
       }
     }
+    // Segment's libraries drop the whole batch after a 400.
+    rejectsSingly =
+        allSegment
+            || parameters.flag("partial")
+            || body.objects().stream().anyMatch(ForeignEvents::isSegment);
     try {
       for (int index = 0; index < objects.size(); index++) {
         JsonNode object = objects.get(index);
@@ -161,6 +169,11 @@ final class ForeignEvents {
       }
     } catch (IOException e) {
       throw new AssertionError("a tree is read from memory", e);
+    } catch (MappingException unfit) {
+      if (!rejectsSingly) {
+        throw unfit;
+      }
+      events.rejectObject(String.valueOf(unfit.getMessage()));
     }
   }
 

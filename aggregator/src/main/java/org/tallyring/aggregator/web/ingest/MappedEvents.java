@@ -86,6 +86,12 @@ final class MappedEvents implements RowParser.Sink {
         });
   }
 
+  /** Replaces the rows of the current object with one rejection. */
+  void rejectObject(String message) {
+    sent.removeObject(index);
+    reject(index, ErrorReason.ERROR_REASON_BAD_PARAMETER, message);
+  }
+
   /** The increments of a request that had this many objects. */
   SentEvents finish(int objects) {
     return sent.build(objects, null);

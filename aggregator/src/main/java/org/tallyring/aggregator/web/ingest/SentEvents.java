@@ -63,6 +63,15 @@ record SentEvents(
       indexes.add(index);
     }
 
+    /** Removes the increments of the latest object, if it has this index. */
+    void removeObject(int index) {
+      for (int last = indexes.size() - 1; last >= 0 && indexes.get(last) == index; last--) {
+        indexes.remove(last);
+        increments.remove(last);
+        malformed.remove(last);
+      }
+    }
+
     SentEvents build(int objects, @Nullable JsonNode requestId) {
       return new SentEvents(increments, indexes, malformed, objects, requestId);
     }
