@@ -7,14 +7,15 @@ import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_DEADLINE, MAX_TIMER } from "./options.js";
+import { general, normalize, type Route } from "./parameters.js";
 import type { Anomalies, Count, Query, QueryParameters, Ranking, Ranks, Result } from "./queries.js";
 import type { Quota, QuotaDecision, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
 import { backoff, type Request, Transport } from "./transport.js";
 import { wait } from "./wait.js";
 
-/** A longer list of keys is sent in a body. nginx limits a URI to 8 KiB by default. */
-const MAX_KEYS_IN_URI = 6_000;
+/** A longer query is sent in a body. nginx limits a URI to 8 KiB by default. */
+const MAX_QUERY_IN_URI = 6_000;
 /** The retry budget of the queries that a server sheds: 100 retries, and one more per 10 successes. */
 const [MAX_RETRIES, RETRIES_PER_SUCCESS] = [100, 0.1];
 
@@ -159,16 +160,16 @@ export class Client {
   }
 
   /** Runs any query. */
-  query(query: Query & CallOptions): Promise<Result> {
-    return this.#post(`${this.#settings.path}/query?numbers=text`, query);
+  async query(query: Query & CallOptions): Promise<Result> {
+    const [call, parameters] = split(query);
+    return this.#post(`${this.#settings.path}/query?numbers=text`, call, normalize(parameters));
   }
 
   /** Returns the top keys in `items`, or groups in `rows` or `points`. With `key`, it ranks only those. */
   topK(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
   topK(metric: string, options?: RankingOptions): Promise<Result>;
   topK(metric: string, options?: RankingOptions): Promise<Result> {
-    const k = options?.k ?? (options?.key ? 1_000 : 10);
-    return this.#get(metric, "top-k", options, { ...options, by: options?.by ?? "key", k });
+    return this.#get(metric, "top-k", options);
   }
 
   /** Returns a key's `count`, which includes every acknowledged increment. */
@@ -178,7 +179,7 @@ export class Client {
 
   /** Returns a key's `rank`, with neighbors in `above` and `below`. */
   rank(metric: string, key: string, options?: QueryOptions): Promise<Result> {
-    return this.#get(metric, "ranks", { ...options, key }, { ...options, rank_of: key });
+    return this.#get(metric, "ranks", { ...options, key });
   }
 
   /** Returns the `rank` of a value of a label among its other values, with neighbors in `above` and `below`. */
@@ -197,7 +198,7 @@ export class Client {
   ranking(metric: string, options?: Ungrouped<RankingOptions>): Promise<Ranking>;
   ranking(metric: string, options?: RankingOptions): Promise<Result>;
   ranking(metric: string, options?: RankingOptions): Promise<Result> {
-    return this.#get(metric, "ranking", options, { ...options, page_size: options?.page_size ?? 100 });
+    return this.#get(metric, "ranking", options);
   }
 
   /** Returns the `points` of a key, or of the total without one. */
@@ -235,12 +236,12 @@ export class Client {
 
   /** Creates a namespace. Succeeds if it exists with the same definition. */
   async createNamespace(name: string, options?: NamespaceOptions & CallOptions): Promise<void> {
-    await this.#post("/v1/namespaces", { ...options, name });
+    await this.#post("/v1/namespaces", ...split({ ...options, name }));
   }
 
   /** Creates a metric in the client's namespace. Succeeds if it exists with the same definition. */
   async createMetric(name: string, options?: MetricOptions & CallOptions): Promise<void> {
-    await this.#post(`${this.#settings.path}/metrics`, { ...options, name });
+    await this.#post(`${this.#settings.path}/metrics`, ...split({ ...options, name }));
   }
 
   #add(
@@ -274,25 +275,25 @@ export class Client {
     return wait(call, (resolve) => this.#recorder.flush(resolve, batches), late);
   }
 
-  /** For a ranking or rank, `general` is the general query that is equivalent to its route. */
-  async #get(metric: string, route: string, options: Query & CallOptions = {}, general?: Query): Promise<Result> {
-    if (Array.isArray(options.key) && options.key.length === 0) {
-      if (!general || options.by || options.step) {
+  async #get(metric: string, route: Route, options: Query & CallOptions = {}): Promise<Result> {
+    const [call, given] = split(options);
+    const parameters = normalize(given);
+    if (Array.isArray(parameters.key) && parameters.key.length === 0) {
+      if (!["top-k", "ranking"].includes(route) || parameters.by || parameters.step) {
         throw new TallyringError("BAD_PARAMETER", "key: [] (expected: at least one key)");
       }
       return { items: [], next_page_token: null };
     }
-    const [call, parameters] = split(options);
     const search = new URLSearchParams({ numbers: "text" });
-    for (const [name, values] of Object.entries<Query[keyof Query]>(parameters)) {
-      for (const value of [values ?? []].flat()) {
-        search.append(name, value instanceof Date ? value.toISOString() : String(value));
+    for (const [name, values] of Object.entries(parameters)) {
+      for (const value of [values].flat()) {
+        search.append(name, String(value));
       }
     }
     // The server reads a plus sign in `score` as itself, not as a space.
     const encoded = search.toString().replaceAll("+", "%20");
-    if (general && (options.key ?? options.except) && encoded.length > MAX_KEYS_IN_URI) {
-      return this.query({ ...general, metric });
+    if (encoded.length > MAX_QUERY_IN_URI) {
+      return this.query({ ...general(route, parameters), ...call, metric });
     }
     return this.#call(
       { path: `${this.#settings.path}/metrics/${encodeURIComponent(metric)}/${route}?${encoded}` },
@@ -300,8 +301,7 @@ export class Client {
     );
   }
 
-  async #post(path: string, options: CallOptions & (Query | { name: string })): Promise<Result> {
-    const [call, fields] = split(options);
+  async #post(path: string, call: CallOptions, fields: object): Promise<Result> {
     const body = JSON.stringify(fields, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value));
     // The server accepts a minimum only as a number literal, which it parses exactly.
     return this.#call({ path, body: body.replace(/"minimum":"(-?\d+(?:\.\d+)?)"/g, '"minimum":$1') }, call);

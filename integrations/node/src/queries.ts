@@ -5,7 +5,7 @@ import type { Amount } from "./increment.js";
 /** A 64-bit integer or a decimal, as text so that it is never rounded. */
 export type Count = string;
 
-type List = string | readonly string[];
+type List = string | readonly string[] | ReadonlySet<string>;
 /** A number is epoch milliseconds. */
 type Time = string | Date | number;
 type Period = "hour" | "day" | "week" | "month" | "quarter" | "year";

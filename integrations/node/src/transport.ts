@@ -42,6 +42,8 @@ export interface Document {
   in_doubt?: number;
   counts?: unknown[];
   quotas?: unknown[];
+  status?: string;
+  metrics?: unknown[];
   ranges_included?: number;
   ranges_total?: number;
   rows?: { index: number; outcome: string; reason?: string; message?: string }[];
@@ -232,7 +234,7 @@ export class Transport {
           clearTimeout(timer);
           try {
             this.#noteCluster(server, response.headers["tallyring-cluster-id"]?.toString());
-            resolve({ ...interpret(server, response, text, requestId !== undefined), cluster: this.#cluster });
+            resolve({ ...interpret(server, response, text, proofOf(path, requestId)), cluster: this.#cluster });
           } catch (unreadable) {
             // It would be an uncaught exception, which ends the application.
             fail(unreadable as Error);
@@ -318,7 +320,15 @@ function unavailable(message: string, sent: boolean, cause?: unknown): Attempt {
   return { status: 0, document: {}, error, retryable: true, retryAfter: 0, sent };
 }
 
-function interpret(server: URL, response: http.IncomingMessage, text: string, isWrite: boolean): Attempt {
+/** The fields of which a successful response has at least one: of a write, a probe, a query or a definition. */
+function proofOf(path: string, requestId: string | undefined): (keyof Document)[] {
+  if (requestId !== undefined) {
+    return ["applied"];
+  }
+  return path === PROBE.path ? ["status", "ranges_total"] : ["ranges_total", "metrics"];
+}
+
+function interpret(server: URL, response: http.IncomingMessage, text: string, proof: (keyof Document)[]): Attempt {
   const status = response.statusCode ?? 0;
   const document = parse(status === 200 ? text : quoteCounts(text));
   if (document?.applied !== undefined) {
@@ -329,7 +339,7 @@ function interpret(server: URL, response: http.IncomingMessage, text: string, is
   const minimums = response.headers["tallyring-minimums"]?.toString();
   if (status >= 200 && status < 300) {
     // Anything else comes from a proxy, such as a maintenance page.
-    return status === 200 && document !== undefined && (!isWrite || document.applied !== undefined)
+    return status === 200 && document !== undefined && proof.some((field) => field in document)
       ? { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums }
       : unavailable(`HTTP ${status} from ${server.host} is not a response of Tallyring`, true);
   }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createRequire } from "node:module";
 import net from "node:net";
 import { test } from "node:test";
-import { connect, fakeServer, hang, respond } from "./fake-server.mjs";
+import { complete, connect, fakeServer, hang, respond } from "./fake-server.mjs";
 
 test("require and import share their classes where Node.js can require an ES module", async () => {
   const { TallyringError } = await import("tallyring");
@@ -21,9 +21,9 @@ test("shed queries are retried only within a budget", async (t) => {
 });
 
 test("each method requests its route, with exact numbers", async (t) => {
-  const server = await fakeServer(t, [respond(200, { count: "9223372036854775807" })]);
+  const server = await fakeServer(t, [respond(200, { count: "9223372036854775807", ...complete })]);
   const { client } = connect(t, server);
-  assert.deepEqual(await client.count("m", "../a b+c"), { count: "9223372036854775807" });
+  assert.deepEqual(await client.count("m", "../a b+c"), { count: "9223372036854775807", ...complete });
   await client.topK("m", { k: 3, where: ["a=1", "b=2"], score: "1*a+2*b", timeout: 60_000 });
   await client.rank("m", "a", { at: new Date(0) });
   await client.ranking("m", { page_token: undefined });
@@ -109,16 +109,61 @@ test("many excluded keys, and the rank of a label value, are general queries", a
   );
 });
 
+test("every long query is a general query with the defaults of its route", async (t) => {
+  const server = await fakeServer(t);
+  const { client } = connect(t, server);
+  const except = Array.from({ length: 500 }, (_, i) => `00000000-0000-4000-8000-${i}`);
+  await client.total("m", { except, by: "team" });
+  await client.total("m", { except, by: "weekday" });
+  await client.series("m", { except });
+  await client.series("m", { except, step: "week" });
+  await client.trending("m", { except });
+  await client.anomalies("m", { except });
+  await client.cohorts("m", { except });
+  assert.deepEqual(
+    server.requests.map(({ body }) => body),
+    [
+      { by: "team", k: 1_000 },
+      { by: "weekday" },
+      { step: "hour", last: "1d" },
+      { step: "week" },
+      { trending: true },
+      { anomalies: true },
+      { cohorts: true, step: "month" },
+    ].map((query) => ({ ...query, metric: "m", except })),
+  );
+});
+
+test("a set is a list, and a value without a meaningful text is a TypeError", async (t) => {
+  const server = await fakeServer(t);
+  const { client } = connect(t, server);
+  await client.topK("m", { except: new Set(["mal", "a,b"]) });
+  await client.ranks("m", new Set(["bob"]));
+  for (const except of [{ mal: true }, [{ id: "mal" }], [null], new Map([["mal", 1]]), NaN, Buffer.from("mal")]) {
+    await assert.rejects(client.topK("m", { except }), TypeError);
+    await assert.rejects(client.query({ except }), TypeError);
+  }
+  assert.deepEqual(
+    server.requests.map(({ target, body }) => body ?? target.split("?")[1]),
+    ["numbers=text&except=mal&except=a%2Cb", { metric: "m", ranks_of: ["bob"] }],
+  );
+});
+
+test("a proxy's JSON is no result", async (t) => {
+  const server = await fakeServer(t, [respond(200, { status: "maintenance" }), respond(200, complete)]);
+  assert.deepEqual(await connect(t, server).client.total("m"), complete);
+});
+
 test("the CommonJS build sends requests", async (t) => {
   const { Client } = createRequire(import.meta.url)("../dist/cjs/index.js");
-  const server = await fakeServer(t, [respond(200, { total: "7" })]);
-  assert.deepEqual(await new Client({ servers: server.address }).total("m"), { total: "7" });
+  const server = await fakeServer(t, [respond(200, { total: "7", ...complete })]);
+  assert.deepEqual(await new Client({ servers: server.address }).total("m"), { total: "7", ...complete });
 });
 
 const oneLoopbackAddress = process.platform !== "linux" && "needs 127.0.0.2";
 
 test("a retry starts with the next address of a name", { skip: oneLoopbackAddress }, async (t) => {
-  const server = await fakeServer(t, [respond(200, { total: "7" })]);
+  const server = await fakeServer(t, [respond(200, { total: "7", ...complete })]);
   const port = Number(server.address.split(":")[1]);
   const broken = net.createServer((socket) => socket.once("data", () => socket.destroy()));
   await once(broken.listen(port, "127.0.0.2"), "listening");
@@ -127,7 +172,7 @@ test("a retry starts with the next address of a name", { skip: oneLoopbackAddres
   t.mock.method(dns, "lookup", (name, options, callback) => process.nextTick(callback, null, addresses));
 
   const { client } = connect(t, { address: `localhost:${port}` });
-  assert.deepEqual(await client.total("m", { timeout: 20_000 }), { total: "7" });
+  assert.deepEqual(await client.total("m", { timeout: 20_000 }), { total: "7", ...complete });
 });
 
 test("a query is retried only after a retryable error", async (t) => {

@@ -17,6 +17,9 @@ from tallyring import Client
 TIMEOUT = 20
 LOSE_RESPONSE = object()
 STAY_SILENT = object()
+# The fields by which a client recognizes the result of a query.
+COMPLETE = {"ranges_total": 8, "ranges_included": 8}
+TOTAL = {"total": 7, **COMPLETE}
 
 
 class Request(NamedTuple):
@@ -69,7 +72,8 @@ class Handler(BaseHTTPRequestHandler):
         if reply is LOSE_RESPONSE or reply is STAY_SILENT:
             self.close_connection = True
             return
-        self.reply(*(reply or (200, {"applied": len(body or ()), "duplicate": 0})))
+        default = {"applied": len(body), "duplicate": 0} if isinstance(body, list) else COMPLETE
+        self.reply(*(reply or (200, default)))
 
     def reply(self, status, document, *headers):
         content = (document if isinstance(document, str) else json.dumps(document)).encode()

@@ -3,7 +3,7 @@
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from fake_server import LOSE_RESPONSE, TIMEOUT, ClientTestCase, FakeServer
+from fake_server import LOSE_RESPONSE, TIMEOUT, TOTAL, ClientTestCase, FakeServer
 from tallyring import TallyringError
 
 CLUSTER = "tallyring-cluster-id"
@@ -71,13 +71,13 @@ class FailoverTest(ClientTestCase):
         self.assert_stays(client)
 
     def assert_stays(self, client):
-        self.server.default = (200, {"total": 7})
+        self.server.default = (200, TOTAL)
         with ThreadPoolExecutor(1) as threads:
             total = threads.submit(client.total, "clicks", timeout=TIMEOUT)
             for _ in range(2):
                 self.assertTrue(self.server.probed.acquire(timeout=TIMEOUT))
             self.server.resumed.set()
-        self.assertEqual(total.result(), {"total": 7})
+        self.assertEqual(total.result(), TOTAL)
         self.assertEqual((len(self.server.requests), self.other.requests), (1, []))
 
     def test_the_query_after_an_incomplete_result_uses_the_next_server(self):

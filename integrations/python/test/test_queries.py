@@ -4,12 +4,13 @@ import asyncio
 import os
 import socket
 import tempfile
+from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 from decimal import Decimal
 from unittest import mock
 
-from fake_server import LOSE_RESPONSE, STAY_SILENT, TIMEOUT, ClientTestCase
+from fake_server import COMPLETE, LOSE_RESPONSE, STAY_SILENT, TIMEOUT, TOTAL, ClientTestCase
 from tallyring import Client, TallyringError
 from tallyring._transport import Server
 
@@ -48,7 +49,7 @@ class QueryTest(ClientTestCase):
                 ("metrics/m/trending", {"min_count": "0.10"}),
                 ("metrics/m/anomalies", {"key": "a", "min_score": "5"}),
                 ("metrics/m/cohorts", {}),
-                ("funnel", {"steps": "view,buy"}),
+                ("query", {}),
             ],
         )
         self.assertEqual(len({request.client_port for request in self.server.requests}), 1)
@@ -99,6 +100,43 @@ class QueryTest(ClientTestCase):
             [query | {"by": "key"}, query | {"rank_of": "a"}],
         )
 
+    def test_every_long_query_is_a_general_query_with_the_defaults_of_its_route(self):
+        client = self.client()
+        many = [f"00000000-0000-4000-8000-{i}" for i in range(500)]
+        client.total("m", except_=many, by="team")
+        client.total("m", except_=many, by=["weekday"])
+        client.series("m", except_=many)
+        client.series("m", except_=many, step="week")
+        client.trending("m", except_=many)
+        client.anomalies("m", except_=many)
+        client.cohorts("m", except_=many)
+        expected = [
+            {"by": "team", "k": 1000},
+            {"by": ["weekday"]},
+            {"step": "hour", "last": "1d"},
+            {"step": "week"},
+            {"trending": True},
+            {"anomalies": True},
+            {"cohorts": True, "step": "month"},
+        ]
+        self.assertEqual(
+            [request.body for request in self.server.requests],
+            [query | {"metric": "m", "except": many} for query in expected],
+        )
+
+    def test_any_collection_is_a_list_and_other_values_are_type_errors(self):
+        client = self.client()
+        for keys in {"mal"}, deque(["a", "mal"]), {"mal": 1}.keys():
+            client.top_k("m", except_=keys)
+        for keys in {"mal": 1}, [None], [["mal"]], b"mal", object():
+            self.assertRaises(TypeError, client.top_k, "m", except_=keys)
+            self.assertRaises(TypeError, client.query, except_=keys)
+        self.assertEqual([each.parameters for each in self.server.requests], [{"except": "mal"}] * 3)
+
+    def test_json_of_a_proxy_is_no_result(self):
+        self.server.script += [(200, {"status": "maintenance"})]
+        self.assertEqual(self.client().total("m"), COMPLETE)
+
     def test_bodies_have_exact_numbers(self):
         client = self.client(namespace="shop")
         minimum = Decimal("-92233720368547758.07")
@@ -116,23 +154,23 @@ class QueryTest(ClientTestCase):
         )
 
     def test_retries_and_returns_exact_numbers(self):
-        document = '{"count":92233720368547758.07,"total":9223372036854775807}'
+        document = '{"count":92233720368547758.07,"total":9223372036854775807,"ranges_total":8}'
         self.server.script += [LOSE_RESPONSE, (503, {}), (200, document)]
         self.assertEqual(
             asyncio.run(self.client().aio.count("sales", "lamp")),
-            {"count": Decimal("92233720368547758.07"), "total": 2**63 - 1},
+            {"count": Decimal("92233720368547758.07"), "total": 2**63 - 1, "ranges_total": 8},
         )
 
     @mock.patch("tallyring._transport._ATTEMPT_TIMEOUT", 0.5)
     def test_a_query_leaves_a_silent_connection(self):
         self.server.script += [STAY_SILENT]
-        self.server.default = (200, {"total": 7})
-        self.assertEqual(self.client().total("clicks", timeout=TIMEOUT), {"total": 7})
+        self.server.default = (200, TOTAL)
+        self.assertEqual(self.client().total("clicks", timeout=TIMEOUT), TOTAL)
 
     @mock.patch("tallyring._transport._ATTEMPT_TIMEOUT", 2.0)
     def test_a_silent_connection_discards_the_idle_ones(self):
         client = self.client()
-        self.server.default = (200, {"total": 7})
+        self.server.default = (200, TOTAL)
         self.server.resumed.clear()
         with ThreadPoolExecutor(2) as threads:
             for _ in range(2):
@@ -151,10 +189,10 @@ class QueryTest(ClientTestCase):
         self.addCleanup(silent.close)
         addresses = [silent.getsockname(), self.server.server_address]
         found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", each) for each in addresses]
-        self.server.default = (200, {"total": 7})
+        self.server.default = (200, TOTAL)
         with mock.patch("socket.getaddrinfo", return_value=found):
             total = self.client("cluster:80").total("clicks", timeout=TIMEOUT)
-        self.assertEqual(total, {"total": 7})
+        self.assertEqual(total, TOTAL)
         self.assertEqual(self.server.requests[0].headers["Host"], "cluster")
 
     def test_errors_have_a_reason(self):

@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping, Sequence
-from datetime import datetime
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import date
 from decimal import Decimal
 from typing import Any, Generic, TypedDict, TypeVar, Union, cast
 from urllib.parse import quote, urlencode
+from uuid import UUID
 
 from ._model import encode_document
 
 Number = Union[int, Decimal]
-Parameter = Union[str, int, float, Decimal, datetime, Sequence[str], None]
+Parameter = Union[str, int, float, Decimal, date, Iterable[str], None]
 R = TypeVar("R")
 D = TypeVar("D")
 
 TIMEOUT = 15.0
-# A longer list of keys is sent in a body. nginx limits a URI to 8 KiB by default.
-_MAX_KEYS_IN_URI = 6_000
+# A longer query is sent in a body. nginx limits a URI to 8 KiB by default.
+_MAX_QUERY_IN_URI = 6_000
+_LONG_STEPS = ("week", "quarter", "year")
 _KEY_LISTS = ("key", "except")
 
 
@@ -97,12 +99,11 @@ class Queries(ABC, Generic[R, D]):
 
     def query(self, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Runs any query."""
-        return cast("R", self._post(f"{self._path}/query", _spelled(parameters), timeout))
+        return cast("R", self._post(f"{self._path}/query", _normalized(parameters), timeout))
 
     def top_k(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns the top `k` keys as `items`. With `key`, a list, it ranks only those."""
-        k = 1_000 if parameters.get("key") else None
-        return self._ranked(metric, "top-k", {"by": "key", "k": k}, parameters, timeout)
+        return self._of(metric, "top-k", parameters, timeout)
 
     def total(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns the sum over keys as `total`, or a breakdown `by` a label as `rows`."""
@@ -123,8 +124,6 @@ class Queries(ABC, Generic[R, D]):
         **parameters: Parameter,
     ) -> R:
         """Returns the `rank` of a key, or else of the `value` of the label in `by`."""
-        if _exceeds_uri(parameters):
-            return self._general(metric, {"rank_of": key}, parameters, timeout)
         return self._of(metric, "ranks", {"key": key, **parameters}, timeout)
 
     def ranks(
@@ -137,7 +136,7 @@ class Queries(ABC, Generic[R, D]):
 
     def ranking(self, metric: str, *, timeout: float = TIMEOUT, **parameters: Parameter) -> R:
         """Returns one page of the ranking as `items`, and the `next_page_token`."""
-        return self._ranked(metric, "ranking", {"page_size": 100}, parameters, timeout)
+        return self._of(metric, "ranking", parameters, timeout)
 
     def series(
         self,
@@ -173,7 +172,7 @@ class Queries(ABC, Generic[R, D]):
         self, steps: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
     ) -> R:
         """Returns the users who reached each of the metrics as `steps`."""
-        return self._get(f"{self._path}/funnel", {"steps": steps, **parameters}, timeout)
+        return self.query(steps=steps, timeout=timeout, **parameters)
 
     def create_namespace(
         self,
@@ -200,61 +199,70 @@ class Queries(ABC, Generic[R, D]):
     def _return(self, result: Result) -> Any:
         """Returns a result that needs no request, as `R`."""
 
-    def _ranked(
-        self,
-        metric: str,
-        route: str,
-        defaults: dict[str, Parameter],
-        parameters: dict[str, Parameter],
-        timeout: float,
-    ) -> R:
-        """Runs a ranking. `defaults` make the general query equivalent to its route."""
-        keys = parameters.get("key")
-        if keys in ([], ()) and not (parameters.get("by") or parameters.get("step")):
-            return cast("R", self._return({"items": [], "next_page_token": None}))
-        if _exceeds_uri(parameters):
-            return self._general(metric, defaults, parameters, timeout)
-        return self._of(metric, route, parameters, timeout)
-
-    def _general(
-        self,
-        metric: str,
-        defaults: dict[str, Parameter],
-        parameters: dict[str, Parameter],
-        timeout: float,
-    ) -> R:
-        pairs = [*defaults.items(), *parameters.items()]
-        given = {name: value for name, value in pairs if value is not None}
-        return self.query(metric=metric, timeout=timeout, **given)
-
     def _post(self, path: str, body: Mapping[str, object], timeout: float) -> Any:
         return self._call("POST", path, encode_document(body).encode(), timeout)
 
     def _of(self, metric: str, route: str, parameters: dict[str, Parameter], timeout: float) -> R:
-        path = f"{self._path}/metrics/{quote(metric, safe='')}/{route}"
-        return self._get(path, parameters, timeout)
-
-    def _get(self, path: str, parameters: dict[str, Parameter], timeout: float) -> R:
-        target = f"{path}?{_encode(parameters)}"
+        given = _normalized(parameters)
+        grouped = given.get("by") or given.get("step")
+        if given.get("key") == [] and route in ("top-k", "ranking") and not grouped:
+            return cast("R", self._return({"items": [], "next_page_token": None}))
+        if len(_encode(given)) > _MAX_QUERY_IN_URI:
+            return self.query(metric=metric, timeout=timeout, **_general(route, given))
+        target = f"{self._path}/metrics/{quote(metric, safe='')}/{route}?{_encode(given)}"
         return cast("R", self._call("GET", target, None, timeout))
 
 
-def _spelled(parameters: dict[str, Parameter]) -> dict[str, Parameter]:
-    return {"except" if name == "except_" else name: value for name, value in parameters.items()}
+def _normalized(parameters: dict[str, Parameter]) -> dict[str, Parameter]:
+    """Spells `except`, converts collections to lists, and drops absent parameters."""
+    return {
+        "except" if name == "except_" else name: (
+            [str(_scalar(name, each)) for each in value]
+            if isinstance(value, Iterable) and not isinstance(value, (str, bytes, Mapping))
+            else _scalar(name, value)
+        )
+        for name, value in parameters.items()
+        if value is not None
+    }
 
 
-def _exceeds_uri(parameters: dict[str, Parameter]) -> bool:
-    keys = {name: value for name, value in _spelled(parameters).items() if name in _KEY_LISTS}
-    return len(_encode(keys)) > _MAX_KEYS_IN_URI
+def _scalar(name: str, value: object) -> Parameter:
+    """Rejects a value whose text would select something else."""
+    if isinstance(value, (str, int, float, Decimal)):
+        return value
+    if isinstance(value, (date, UUID)):
+        return value.isoformat() if isinstance(value, date) else str(value)
+    expected = "a str, a number, a datetime, or a collection of those"
+    raise TypeError(f"{name}: {type(value).__name__} (expected: {expected})")
+
+
+def _general(route: str, parameters: dict[str, Parameter]) -> dict[str, Parameter]:
+    """The general query that equals a route, which has defaults of its own."""
+    others = dict(parameters)
+    key = others.pop("key", None)
+    by = _text(others.get("by", "weekday")).split(",")
+    has_time = others.keys() & {"window", "last", "start"} or others.get("step") in _LONG_STEPS
+    defaults: dict[str, dict[str, Parameter]] = {
+        "top-k": {"by": "key", "k": 1_000 if key else None, "key": key},
+        "ranking": {"page_size": 100, "key": key},
+        "counts": {"rank_of" if "compare" in others and "by" not in others else "key": key},
+        "ranks": {"rank_of": key},
+        "series": {"step": "hour", "last": None if has_time else "1d", "key": key},
+        "total": {"k": None if {"weekday", "hour_of_day"}.issuperset(by) else 1_000},
+        "trending": {"trending": True},
+        "anomalies": {"anomalies": True, "key": key},
+        "cohorts": {"cohorts": True, "step": "month"},
+    }
+    return defaults[route] | others
 
 
 def _encode(parameters: dict[str, Parameter]) -> str:
     pairs: list[tuple[str, str]] = []
-    for name, value in _spelled(parameters).items():
+    for name, value in parameters.items():
         # A key may contain a comma. The server rejects the empty value of an empty list of `key`.
-        if name in _KEY_LISTS and isinstance(value, (list, tuple)) and (value or name == "except"):
-            pairs += [(name, _text(each)) for each in value]
-        elif value is not None:
+        if name in _KEY_LISTS and isinstance(value, list) and (value or name == "except"):
+            pairs += [(name, each) for each in value]
+        else:
             pairs.append((name, _text(value)))
     return urlencode(pairs, quote_via=quote)
 
@@ -262,6 +270,4 @@ def _encode(parameters: dict[str, Parameter]) -> str:
 def _text(value: Parameter) -> str:
     if isinstance(value, str):
         return value
-    if isinstance(value, datetime):
-        return value.isoformat()
-    return ",".join(value) if isinstance(value, Sequence) else encode_document(value)
+    return ",".join(value) if isinstance(value, list) else encode_document(value)

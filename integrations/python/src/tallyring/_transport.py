@@ -252,8 +252,9 @@ class Transport:
         minimums = reply.getheader("tallyring-minimums", "")
         cluster = self._note_cluster(server, reply.getheader("tallyring-cluster-id", ""))
         document = _parse(content)
-        if reply.status < 300 and "tallyring-request-id" in headers and "applied" not in document:
-            document = {}  # It is not the response to a write, so it comes from a proxy.
+        proof = ["applied"] if "tallyring-request-id" in headers else ["ranges_total", "metrics"]
+        if reply.status < 300 and document.keys().isdisjoint(proof):
+            document = {}  # It is no outcome, result or definition, so it comes from a proxy.
         response = Response(reply.status, document, retry_after, gauges, cluster, minimums)
         if response.retryable or _lacks_ranges(response.document):
             self._rotate(server)
