@@ -1,13 +1,17 @@
 package org.tallyring.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.grpc.Channel;
+import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * A unary request to the cluster, for blocking or asynchronous execution.
@@ -27,6 +31,7 @@ record ReadRequest<R, A>(
     Function<R, A> converter,
     Duration attemptLimit) {
 
+  private static final int MAX_BYTES = 4 << 20;
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
   /**
@@ -59,6 +64,16 @@ record ReadRequest<R, A>(
    */
   static <S extends AbstractStub<S>, Q, R> ReadCall.Attempt<R> calling(
       Function<Channel, S> stubs, Method<S, Q, R> method, Q request) {
+    if (request instanceof MessageLite message && message.getSerializedSize() > MAX_BYTES) {
+      // A server's transport rejects it like an overload, which is retried.
+      return (channel, timeout, observer) ->
+          observer.onError(
+              Errors.of(
+                  Status.Code.INVALID_ARGUMENT,
+                  ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+                  "request: %d bytes (expected: at most 4 MiB; name fewer keys)"
+                      .formatted(message.getSerializedSize())));
+    }
     return (channel, timeout, observer) ->
         method.call(
             stubs.apply(channel).withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS),

@@ -132,7 +132,7 @@ public final class RecordCommand implements Callable<Integer> {
       try {
         increment.setEventTimeMillis(TimeText.parse(time).toEpochMilli());
       } catch (DateTimeException e) {
-        throw CliException.usage("--time", time, TIME_RULE);
+        throw CliException.usage("--time", time, TimeText.expected(time, TIME_RULE));
       }
     }
     if (eventId != null) {

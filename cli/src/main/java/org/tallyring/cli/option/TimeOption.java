@@ -16,7 +16,7 @@ public final class TimeOption {
     try {
       return TimeText.parse(text).toEpochMilli();
     } catch (DateTimeException e) {
-      throw CliException.usage(option, text, RULE);
+      throw CliException.usage(option, text, TimeText.expected(text, RULE));
     }
   }
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import org.tallyring.proto.v1.Dimension;
+import org.tallyring.query.text.ResultTable;
 
 /** Converts a result to TSV rows. A row without an earlier value has no comparison cells. */
 final class TsvRows {
@@ -29,6 +30,10 @@ final class TsvRows {
       } else {
         rows.add(all);
       }
+    }
+    if (ResultTable.endsWithRank(result.request(), result.response())) {
+      // For compatibility with released output: without a header, a script cannot skip a column.
+      rows.replaceAll(row -> row.subList(0, row.size() - 1));
     }
     if (result.isBreakdown()) {
       rows.add(List.of("others", result.amount(result.response().getOthers())));

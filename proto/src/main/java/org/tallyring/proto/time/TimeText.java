@@ -12,6 +12,7 @@ import java.time.temporal.ChronoField;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalQueries;
 import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -39,7 +40,26 @@ public final class TimeText {
   /** A shorter number is more likely epoch seconds, or a date such as 20120704. */
   private static final Pattern EPOCH_MILLIS = Pattern.compile("0|[1-9]\\d{11,14}");
 
+  /** A date and time without separators, such as 202701040600, which is also a time in 1976. */
+  private static final Pattern COMPACT =
+      Pattern.compile(
+          "((?:19|2[01])\\d\\d)(0[1-9]|1[0-2])(0[1-9]|[12]\\d|3[01])([01]\\d|2[0-3])([0-5]\\d)([0-5]\\d)?");
+
   private TimeText() {}
+
+  /**
+   * What an error expects instead of a text that {@link #parse} rejects; usually the given rule.
+   */
+  public static String expected(String text, String rule) {
+    Matcher compact = COMPACT.matcher(text);
+    return compact.matches()
+        ? "%s, or %s if it is epoch milliseconds; the number can mean both"
+            .formatted(
+                compact.replaceFirst(
+                    compact.group(6) == null ? "$1-$2-$3T$4:$5" : "$1-$2-$3T$4:$5:$6"),
+                Instant.ofEpochMilli(Long.parseLong(text)))
+        : rule;
+  }
 
   /** Returns whether a well-formed time has an explicit UTC offset, or is epoch milliseconds. */
   public static boolean hasOffset(String text) {
@@ -50,11 +70,11 @@ public final class TimeText {
   /**
    * Parses a time.
    *
-   * @throws DateTimeException if it is malformed or outside the years 1 to 9999
+   * @throws DateTimeException if it is malformed, ambiguous or outside the years 1 to 9999
    */
   public static Instant parse(String text) {
     Instant time =
-        EPOCH_MILLIS.matcher(text).matches()
+        EPOCH_MILLIS.matcher(text).matches() && !COMPACT.matcher(text).matches()
             ? Instant.ofEpochMilli(Long.parseLong(text))
             : parseIso(text);
     if (!WindowLevel.isTime(time)) {

@@ -4,9 +4,11 @@ import com.google.protobuf.Timestamp;
 import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.Align;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.ErrorReason;
@@ -44,6 +46,8 @@ public final class Selections {
           Duration.ofDays(1),
           Window.WINDOW_DAY);
 
+  private static final int LAST_MILLISECOND_NANOS = 999_000_000;
+
   private Selections() {}
 
   /**
@@ -66,6 +70,21 @@ public final class Selections {
                     "align: " + selector.getAlignValue() + " (expected: around, or none)");
           };
         });
+  }
+
+  /**
+   * Time pickers end a day at 23:59:59.999, and Java's {@code LocalTime.MAX} has more digits. That
+   * is no boundary of buckets, unless they are milliseconds, so it can only mean the next one.
+   */
+  public static WindowSelector withExclusiveEnd(WindowSelector selector, BucketWidth width) {
+    Timestamp end = selector.getEndTime();
+    return end.getNanos() >= LAST_MILLISECOND_NANOS + (width.millis() > 1 ? 0 : 1)
+            && end.getNanos() < TimeUnit.SECONDS.toNanos(1)
+            && selector.getAlign() == Align.ALIGN_UNSPECIFIED
+        ? selector.toBuilder()
+            .setEndTime(Timestamp.newBuilder().setSeconds(end.getSeconds() + 1))
+            .build()
+        : selector;
   }
 
   /** Whether a selector has a start or an end. */

@@ -2,7 +2,6 @@ package org.tallyring.query.plan;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +31,11 @@ final class SeriesPlanner {
 
   /** Cohorts return a number for each pair of steps. */
   private static final int MAX_COHORT_STEPS = 400;
+
+  private static final int WEEK_DAYS = 7;
+
+  /** Whole weeks, so that weekdays are compared with themselves. */
+  private static final int YEAR_DAYS = 52 * WEEK_DAYS;
 
   private final QueryPlan plan;
   private final QueryRequest request;
@@ -169,42 +173,33 @@ final class SeriesPlanner {
     long[] earlierStarts = starts(before);
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
     for (Interval step : steps) {
-      int from = Arrays.binarySearch(presentStarts, step.startMillis());
-      // The shifted buckets of a length need not be one of its steps, as with 2d and a week.
-      int to =
-          length == null
-              ? from
-              : Arrays.binarySearch(presentStarts, width.previous(level, step.endMillis()));
-      // The clocks may have skipped some of them.
-      IntSummaryStatistics existing =
-          Arrays.stream(indexes, from, to + 1).filter(index -> index >= 0).summaryStatistics();
-      int first = existing.getMin();
-      int last = existing.getMax();
-      if (last < 0
-          || last >= earlierStarts.length
-          || earlierStarts[first] < retained.startMillis()) {
-        scan.addSlices(Period.getDefaultInstance());
+      Interval then;
+      if (length != null && request.getCompare() != CompareWith.COMPARE_WITH_PERIOD) {
+        then =
+            length.daysBefore(
+                step,
+                request.getCompare() == CompareWith.COMPARE_WITH_WEEK ? WEEK_DAYS : YEAR_DAYS);
       } else {
-        scan.addSlices(
-            time.period(
-                length == null
-                    ? step(earlierStarts[first])
-                    : new Interval(
-                        level,
-                        width,
-                        earlierStarts[first],
-                        endWithRepetition(earlierStarts[last]))));
+        int first = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
+        int last = length == null ? first : first + step.size() - 1;
+        if (first < 0
+            || last >= earlierStarts.length
+            || earlierStarts[first] < retained.startMillis()) {
+          then = null;
+        } else {
+          then =
+              length == null
+                  ? step(earlierStarts[first])
+                  : new Interval(
+                      level, width, earlierStarts[first], width.end(level, earlierStarts[last]));
+        }
       }
+      scan.addSlices(
+          then == null || then.startMillis() < time.kept().from(level)
+              ? Period.getDefaultInstance()
+              : time.period(then));
     }
     return TimedScan.of(scan, time.span(retained)).withSteps(request, List.of());
-  }
-
-  /** The end of a bucket, or of the next one if the clocks went back and repeated it. */
-  private long endWithRepetition(long startMillis) {
-    long end = width.end(level, startMillis);
-    return time.calendar().localTime(end) == time.calendar().localTime(startMillis)
-        ? width.end(level, end)
-        : end;
   }
 
   private static long[] starts(Interval interval) {

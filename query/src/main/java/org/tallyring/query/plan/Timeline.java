@@ -1,13 +1,11 @@
 package org.tallyring.query.plan;
 
-import com.google.protobuf.Timestamp;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.ProtoTimes;
-import org.tallyring.proto.v1.Align;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.proto.window.Intervals;
@@ -33,8 +31,6 @@ public record Timeline(
     KeptBuckets kept,
     Optional<Extent> extent) {
 
-  private static final int LAST_MILLISECOND_NANOS = 999_000_000;
-
   public static Timeline of(
       QueryPlan plan, long nowMillis, KeptBuckets kept, Optional<Extent> extent) {
     return new Timeline(
@@ -58,7 +54,7 @@ public record Timeline(
   }
 
   TimeSelection selection(WindowSelector given) {
-    WindowSelector selector = withExclusiveEnd(given);
+    WindowSelector selector = Selections.withExclusiveEnd(given, width);
     if (RequestChecks.isAllTime(selector)) {
       return Selections.of(selector.toBuilder().setWindow(Window.WINDOW_ALL).build());
     }
@@ -73,21 +69,6 @@ public record Timeline(
               .build());
     }
     return Selections.of(selector);
-  }
-
-  /**
-   * Time pickers end a day at 23:59:59.999. That is no boundary of buckets longer than a
-   * millisecond, so it can only mean the next one.
-   */
-  private WindowSelector withExclusiveEnd(WindowSelector selector) {
-    Timestamp end = selector.getEndTime();
-    return end.getNanos() == LAST_MILLISECOND_NANOS
-            && width.millis() > 1
-            && selector.getAlign() == Align.ALIGN_UNSPECIFIED
-        ? selector.toBuilder()
-            .setEndTime(Timestamp.newBuilder().setSeconds(end.getSeconds() + 1))
-            .build()
-        : selector;
   }
 
   Resolved span(Interval interval) {

@@ -76,6 +76,7 @@ public final class TrendBaseline {
     ScanPlan.Builder scan =
         ScanPlan.newBuilder()
             .setRankKeys(ofKeys)
+            .addAllExcept(plan.scan().getExceptList())
             .setBy(ofKeys ? "" : plan.scan().getBy())
             .setOutputs(parts.size())
             .setPeriod(Slices.period(parts.get(0).intervals()));
@@ -112,7 +113,8 @@ public final class TrendBaseline {
     parts.forEach(part -> periods.add(Slices.period(part.partial())));
     return Optional.of(
         TimedScan.of(
-            Slices.scan(plan.scan().getColumns(0).toBuilder().clearFilters().build(), periods),
+            Slices.scan(plan.scan().getColumns(0).toBuilder().clearFilters().build(), periods)
+                .addAllExcept(plan.scan().getExceptList()),
             present));
   }
 

@@ -134,8 +134,9 @@ public final class TrendPlanner {
     List<ElapsedPart> parts = List.copyOf(earlier.values());
     ScanPlan.Builder scan =
         Slices.scan(
-            plan.scan().getColumns(0).toBuilder().clearFilters().build(),
-            parts.stream().map(part -> Slices.period(part.intervals())).toList());
+                plan.scan().getColumns(0).toBuilder().clearFilters().build(),
+                parts.stream().map(part -> Slices.period(part.intervals())).toList())
+            .addAllExcept(plan.scan().getExceptList());
     weekdays.values().forEach(day -> scan.addSlices(Slices.period(List.of(day))));
     return Optional.of(
         TimedScan.of(scan, present).withScan(scan.build(), parts.get(0).endMillis()));

@@ -3,9 +3,11 @@ package org.tallyring.query.result;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,6 +23,7 @@ import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.scan.Aggregate;
+import org.tallyring.query.scan.LabelGroups;
 import org.tallyring.query.scan.RowOrder;
 import org.tallyring.query.scan.Scorer;
 
@@ -42,6 +45,14 @@ final class GroupRows {
 
   ScanGroup group(GroupId id) {
     return groups.getOrDefault(id, ScanGroup.getDefaultInstance());
+  }
+
+  /** The group with this {@link LabelGroups#text}, in which a comma can be part of any value. */
+  Optional<GroupId> labelGroup(String text) {
+    return groups.keySet().stream()
+        .filter(
+            id -> id.hasValue() && !id.hasSlice() && LabelGroups.text(id.getValue()).equals(text))
+        .min(Comparator.comparing(GroupId::getValue));
   }
 
   /** Whether the period has the time of a group. */
@@ -116,9 +127,11 @@ final class GroupRows {
             && id.hasSlice() == (period.time().scan().getSlicesCount() > 0);
     if (request.getCountKeys()
         || (ranksKeys && (RequestChecks.hasRanks(request) || RequestChecks.isPaged(request)))) {
-      // A key that was just counted for the first time is not in the rankings that located it.
+      // A key that was just counted for the first time is not in the rankings that located it. The
+      // overall top keys have a rank even where they have no count.
+      List<QueryRow> located = request.getTopOverall() ? List.of() : keys(id);
       row.setKeys(
-          keys(id).stream().mapToLong(QueryRow::getRank).reduce(group(id).getKeys(), Math::max));
+          located.stream().mapToLong(QueryRow::getRank).reduce(group(id).getKeys(), Math::max));
     }
     return row;
   }
@@ -162,7 +175,8 @@ final class GroupRows {
         boolean ranked =
             ofKeys
                 ? withKeys.contains(id.getValue())
-                : scorer.isDefined(counts) && scorer.isRanked(counts, scorer.value(counts));
+                : scorer.isDefined(counts)
+                    && (plan.scan().getZeros() || scorer.isRanked(counts, scorer.value(counts)));
         if (ranked) {
           rows.add(
               KeyRow.newBuilder()

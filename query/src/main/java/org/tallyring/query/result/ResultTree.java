@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -234,7 +235,14 @@ public final class ResultTree {
         Iterables.indexOf(all, row -> LabelGroups.text(row.getKey().toStringUtf8()).equals(value));
     if (own < 0) {
       GroupId id =
-          GroupId.newBuilder().setValue(LabelGroups.parse(value, plan.scan().getBy())).build();
+          present
+              .labelGroup(value)
+              .or(() -> earlier == null ? Optional.empty() : earlier.labelGroup(value))
+              .orElseGet(
+                  () ->
+                      GroupId.newBuilder()
+                          .setValue(LabelGroups.parse(value, plan.scan().getBy()))
+                          .build());
       return root.addRows(labelRow(id, 0, earlierRanks)).build();
     }
     long[] ranks = KeyRows.ranks(plan, all, cursor);

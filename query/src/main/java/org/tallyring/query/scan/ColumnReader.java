@@ -116,7 +116,7 @@ final class ColumnReader {
     return group;
   }
 
-  /** The groups that have cells, by their values of some labels. */
+  /** The groups that have cells, or with zeros all groups, by their values of some labels. */
   Map<String, GroupColumn> split(BucketSet groupTime, String by, GroupColumn.Mode mode) {
     BucketSet time = baseline == null ? groupTime : baseline;
     Routes route = routes.computeIfAbsent(by, this::route);
@@ -137,7 +137,8 @@ final class ColumnReader {
     }
     Map<String, GroupColumn> byValue = new HashMap<>();
     for (int group = 0; group < groups.length; group++) {
-      if (!groups[group].isEmpty()) {
+      // Counts that cancel each other leave no cell.
+      if (!groups[group].isEmpty() || scan.plan().getZeros()) {
         byValue.put(route.values().get(group), groups[group]);
       }
     }

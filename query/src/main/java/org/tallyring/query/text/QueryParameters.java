@@ -223,7 +223,7 @@ final class QueryParameters {
     try {
       return ProtoTimes.timestamp(TimeText.parse(text).toEpochMilli());
     } catch (DateTimeException malformed) {
-      throw badWindow(name, text, rule);
+      throw badWindow(name, text, TimeText.expected(text, rule));
     }
   }
 

@@ -57,11 +57,21 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
             .forEach(measure -> columns.add(compared(measure)));
       }
     }
+    if (endsWithRank(request, response)) {
+      columns.add(ofRow("rank", QueryRow::getRank));
+    }
     List<List<Object>> rows =
         paths(List.of(response.getTotal()), response.getDimensionsCount())
             .map(path -> columns.stream().map(column -> column.cell().apply(path)).toList())
             .toList();
     return new ResultTable(columns.stream().map(Column::name).toList(), rows);
+  }
+
+  /** Whether it is a page of label values. Their rank comes last, after the released columns. */
+  public static boolean endsWithRank(QueryRequest request, QueryResponse response) {
+    return RequestChecks.isPaged(request)
+        && response.getDimensionsCount() == 1
+        && response.getDimensions(0).getKind() == Dimension.Kind.KIND_LABEL;
   }
 
   private static Stream<List<QueryRow>> paths(List<QueryRow> path, int depth) {

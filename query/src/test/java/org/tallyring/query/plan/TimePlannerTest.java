@@ -3,7 +3,11 @@ package org.tallyring.query.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.zone.ZoneOffsetTransition;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -11,7 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.internal.v1.Period;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.TimeZone;
+import org.tallyring.proto.window.Calendars;
 import org.tallyring.query.Fixtures;
+import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.KeptBuckets;
 
 final class TimePlannerTest {
@@ -72,6 +80,66 @@ final class TimePlannerTest {
         Objects.requireNonNull(plan("window=day&at=2024-03-05&compare=" + with).earlier());
 
     assertTiles(earlier.scan().getPeriod(), start, start + 24 * HOUR);
+  }
+
+  /** The oracle walks the earlier time on java.time's clock, in the shortest buckets of a step. */
+  @ParameterizedTest
+  @CsvSource({
+    "Europe/Berlin, 2023-10-29", "Europe/Berlin, 2023-03-26",
+    "Australia/Lord_Howe, 2023-04-02", "Australia/Lord_Howe, 2023-10-01",
+    "America/Santiago, 2023-04-02", "America/Santiago, 2023-09-03",
+    "America/Havana, 2023-11-05", "Pacific/Chatham, 2023-04-02",
+    "Antarctica/Troll, 2023-10-29", "Antarctica/Troll, 2023-03-26",
+    "Pacific/Apia, 2011-12-30"
+  })
+  void aStepOfAnyLengthIsComparedWithItsLocalTimesAWeekEarlier(String zoneName, LocalDate change) {
+    ZoneId zone = ZoneId.of(zoneName);
+    NamespaceDefinition namespace =
+        Fixtures.NAMESPACE.toBuilder().setTimeZone(zoneOf(zone, change)).build();
+    for (long minutes : new long[] {15, 30, 45, 75, 90, 120, 150, 180, 300, 360, 720, 2_880}) {
+      for (LocalDate day : List.of(change, change.plusDays(7))) {
+        String query =
+            "compare=week&step=%dm&start=%s&end=%s"
+                .formatted(minutes, day.minusDays(1), day.plusDays(2));
+        QueryPlan plan = QueryValidator.validate(Fixtures.plan(query).request(), namespace);
+        TimedScan present =
+            TimePlanner.plan(
+                plan, Timeline.of(plan, Fixtures.NOW, KeptBuckets.EVERYTHING, Optional.empty()));
+        for (int i = 0; i < present.starts().size(); i++) {
+          long start = present.starts().get(i);
+          long length = minutes * 60_000;
+          long from = local(zone, start) / length * length - 168 * HOUR;
+          long first = start - 240 * HOUR;
+          while (local(zone, first) < from) {
+            first += HOUR / 4;
+          }
+          long end = first;
+          while (local(zone, end) >= from && local(zone, end) < from + length) {
+            end += HOUR / 4;
+          }
+          assertTiles(Objects.requireNonNull(present.earlier()).scan().getSlices(i), first, end);
+        }
+      }
+    }
+  }
+
+  private static long local(ZoneId zone, long millis) {
+    return millis
+        + 1_000L * zone.getRules().getOffset(Instant.ofEpochMilli(millis)).getTotalSeconds();
+  }
+
+  /** A zone with its one change of clocks near a day. */
+  private static TimeZone zoneOf(ZoneId zone, LocalDate day) {
+    ZoneOffsetTransition change =
+        zone.getRules().nextTransition(day.minusDays(2).atStartOfDay(zone).toInstant());
+    return Calendars.toProto(
+        Calendar.of(
+            zone.getId(),
+            new long[] {change.getInstant().toEpochMilli()},
+            new long[] {
+              1_000L * change.getOffsetBefore().getTotalSeconds(),
+              1_000L * change.getOffsetAfter().getTotalSeconds()
+            }));
   }
 
   private static TimedScan plan(String query) {

@@ -1,19 +1,28 @@
 package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +31,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
+import org.tallyring.client.WindowSelection;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
@@ -313,6 +326,7 @@ final class QueryOptionsIT {
           BAD_WINDOW     | "step":"30s","last":"1h"
           BAD_WINDOW     | "step":"0m","last":"1h"
           BAD_WINDOW     | "start":1714521600
+          BAD_WINDOW     | "start":"202405010000"
           BAD_STRATEGY   | "metric":"hitters"
           BAD_STRATEGY   | "metric":"hitters","rank_of":"a"
           """)
@@ -424,6 +438,135 @@ final class QueryOptionsIT {
         .containsExactly("rank,team,count", "1,red,40", "2,gold,35", "3,blue,30");
     assertThat(cluster.tally().succeed(rank + "--value gold").lines()).contains("#2 of 4");
     assertThat(cluster.tally().succeed(rank + "gold").stderr()).contains("--value gold");
+  }
+
+  @Test
+  void aDateWithoutSeparatorsIsRejectedWithBothReadings() {
+    assertThat(
+            cluster
+                .api()
+                .get("/v1/namespaces/" + M + "total?end=202701040600")
+                .body()
+                .path("message")
+                .asText())
+        .contains("2027-01-04T06:00", "1976-06-04T01:50:40.600Z");
+    assertThat(cluster.tally().run("record", "a", "--time", "20270104060000").stderr())
+        .contains("2027-01-04T06:00:00", "2612-");
+  }
+
+  @Test
+  void anExcludedKeyDoesNotChangeATrend() {
+    post("", "{\"name\":\"bots\",\"metrics\":[\"clean\",\"noisy\"],\"retention\":\"day=4000d\"}");
+    List<String> events = new ArrayList<>();
+    for (int day = 1; day <= 29; day++) {
+      String event =
+          "{\"metric\":\"%s\",\"key\":\"%s\",\"delta\":%d,\"time\":\"2024-05-%02dT12:00:00Z\"}";
+      for (String metric : List.of("clean", "noisy")) {
+        events.add(event.formatted(metric, "lamp", day == 29 ? 300 : 100, day));
+        events.add(event.formatted(metric, "desk", 200, day));
+      }
+      events.add(event.formatted("noisy", "bot", 1 + day * day * 7_919 % 90_000, day));
+    }
+    post("/bots/events", String.join("\n", events));
+    String trend = "/trending?window=day&at=2024-05-29";
+
+    JsonNode clean = get("bots/metrics/clean" + trend).path("items");
+    assertThat(clean.at("/0/id").asText()).isEqualTo("lamp");
+    assertThat(get("bots/metrics/noisy" + trend + "&except=bot").path("items")).isEqualTo(clean);
+  }
+
+  @Test
+  void labelValuesThatSumToZeroOrHaveCommas() {
+    post(
+        "",
+        "{\"name\":\"teams\",\"metrics\":[{\"name\":\"xp\",\"labels\":[\"team\"]},{\"name\":\"wins\",\"labels\":[\"team\",\"device\"]}]}");
+    post(
+        "/teams/events",
+        String.join(
+            "\n",
+            event("wins", "a", 2, 9, "\"team\":\"blue\""),
+            event("wins", "a", 1, 4, "\"team\":\"Korea, Republic of\",\"device\":\"tv\""),
+            event("xp", "a", 2, 9, "\"team\":\"blue\""),
+            event("xp", "b", 2, 5, "\"team\":\"red\""),
+            event("xp", "b", 2, -5, "\"team\":\"red\""),
+            event("xp", "c", 2, -1, "\"team\":\"gold\"")));
+    String day = "?window=day&at=2024-05-02&by=team";
+
+    JsonNode red = get("teams/metrics/xp/ranks" + day + "&value=red&zeros=true");
+    assertThat(red.path("rank") + " of " + red.path("total")).isEqualTo("2 of 3");
+    assertThat(
+            cluster
+                .tally()
+                .succeed(
+                    "ranking --namespace teams --metric xp --window day --at 2024-05-02 --by team --zeros --output csv")
+                .lines())
+        .containsExactly("team,count,rank", "blue,9,1", "red,0,2", "gold,-1,3");
+    JsonNode then =
+        get("teams/metrics/wins/ranks"
+                + day
+                + ",device&value=Korea,%20Republic%20of,tv&compare=period")
+            .path("compared");
+    assertThat(then.path("rank") + " with " + then.path("count")).isEqualTo("1 with 4");
+  }
+
+  @Test
+  void theOverallTopKeysAreNotActiveWhereTheyHaveNoCount() {
+    assertThat(
+            get(M
+                    + "series?by=key&k=2&top=overall&keys=true&step=day&start=2024-05-01&end=2024-05-04")
+                .path("points")
+                .findValuesAsText("keys"))
+        .containsExactly("1", "2", "0");
+  }
+
+  @Test
+  void theJavaClientTakesTheLastInstantOfADayAndRejectsAHugeQueryAtOnce() {
+    try (TallyringClient client =
+        TallyringClient.builder().servers(cluster.address()).namespace("options").build()) {
+      Instant end = LocalDate.parse("2024-05-01").atTime(LocalTime.MAX).toInstant(ZoneOffset.UTC);
+      WindowSelection day = WindowSelection.between(Instant.parse("2024-05-01T00:00:00Z"), end);
+      assertThat(client.query(Query.of("m").window(day)).total().count()).isEqualTo(5);
+      assertThat(client.count("m", List.of("b"), day).byKey()).containsEntry("b", 5L);
+
+      String[] keys =
+          IntStream.range(0, 3_000).mapToObj(i -> i + "k".repeat(2_000)).toArray(String[]::new);
+      assertThatThrownBy(() -> client.query(Query.of("m").except(keys)))
+          .isInstanceOfSatisfying(
+              TallyringException.class,
+              failure ->
+                  assertThat(failure.reason())
+                      .isEqualTo(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE));
+    }
+  }
+
+  @Test
+  void theJdksClientStaysOnHttp1() throws IOException, InterruptedException {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + cluster.address() + "/metrics")).build();
+
+    assertThat(HttpClient.newHttpClient().send(request, BodyHandlers.discarding()).version())
+        .isEqualTo(HttpClient.Version.HTTP_1_1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anEventWithTwoTagsDoesNotFailItsBatch(boolean segment) {
+    String namespace = "tags-" + segment;
+    post(
+        "", "{\"name\":\"" + namespace + "\",\"metrics\":[{\"name\":\"m\",\"labels\":[\"tag\"]}]}");
+    String events =
+        Stream.of("\"a\",\"tags\":[\"x\"]", "\"b\",\"tags\":[\"x\",\"y\"]", "\"c\",\"tags\":[]")
+            .map("{\"properties\":{\"product_id\":%s}}"::formatted)
+            .toList()
+            .toString();
+    String route =
+        "/" + namespace + "/events?metric=m&key=properties.product_id&label=tag=properties.tags";
+
+    post(
+        segment ? route : route + "&partial=true", segment ? "{\"batch\":" + events + "}" : events);
+
+    assertThat(items(get(namespace + "/metrics/m/top-k?key=a&key=b&key=c")))
+        .containsExactly("a 1", "c 1");
   }
 
   @Test
