@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { describe, test } from "node:test";
 import { promisify } from "node:util";
-import { accept, fakeServer, hang, keysOf, respond, stoppedServer } from "./fake-server.mjs";
+import { accept, complete, fakeServer, hang, keysOf, respond, stoppedServer } from "./fake-server.mjs";
 
 const PRINT = "(increment, error) => console.log(increment.key, error.reason, error.inDoubt)";
 
@@ -64,7 +64,7 @@ describe("process exit", { concurrency: true }, () => {
   });
 
   test("awaited calls keep the process alive through retries", async (t) => {
-    const server = await fakeServer(t, [respond(503, {}), accept, respond(503, {}), respond(200, { count: "1" })]);
+    const server = await fakeServer(t, [respond(503, {}), accept, respond(503, {}), respond(200, { count: "1", ...complete })]);
     const program = 'console.log(await client.recordAsync("clicks", "a"), (await client.count("clicks", "a")).count);';
     assert.equal((await run(server, "exitTimeout: 0", program)).stdout, "applied 1\n");
   });

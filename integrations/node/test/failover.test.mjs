@@ -45,11 +45,11 @@ test("a write leaves a server that is cut off from shards", async (t) => {
 
 for (const [condition, probe] of Object.entries({ "its server responds": accept, "all servers stall": hang })) {
   test(`a slow query stays if ${condition}`, async (t) => {
-    const finish = () => void slow.requests[0].socket.end('HTTP/1.1 200 OK\r\n\r\n{"total":7}');
+    const finish = () => void slow.requests[0].socket.end('HTTP/1.1 200 OK\r\n\r\n{"ranges_total":7}');
     const slow = await fakeServer(t, [hang, probe, finish]);
     const other = await fakeServer(t, [probe]);
     const { client } = connect(t, { address: [slow.address, other.address] });
-    assert.deepEqual(await client.total("clicks"), { total: 7 });
+    assert.deepEqual(await client.total("clicks"), { ranges_total: 7 });
     assert.deepEqual(withoutProbes(other), []);
   });
 }

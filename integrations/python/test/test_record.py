@@ -9,7 +9,7 @@ from decimal import Decimal
 from unittest import mock
 from uuid import UUID
 
-from fake_server import LOSE_RESPONSE, TIMEOUT, ClientTestCase, outcomes
+from fake_server import LOSE_RESPONSE, TIMEOUT, TOTAL, ClientTestCase, outcomes
 from tallyring import TallyringError
 
 
@@ -81,8 +81,8 @@ class RecordTest(ClientTestCase):
                 self.assertEqual(*[request.identity for request in self.server.requests[-2:]])
 
     def test_a_query_is_retried_after_a_server_error_of_a_proxy(self):
-        self.server.script += [(522, "error"), (202, {"queued": True}), (200, {"count": 3})]
-        self.assertEqual(self.client().count("clicks", "lamp")["count"], 3)
+        self.server.script += [(522, "error"), (202, {"queued": True}), (200, TOTAL)]
+        self.assertEqual(self.client().total("clicks"), TOTAL)
 
     def test_a_permanent_server_error_of_tallyring_is_not_retried(self):
         self.server.script.append((501, {"reason": "UPGRADE_REQUIRED", "message": "too old"}))
