@@ -25,6 +25,8 @@ final class ReplayRowsTest {
   private static final String ORDERS =
       "id,state,item,n\n1,paid,desk,2\n1,,rug,3\n2,,vase,5\n3,open,rug,7\n";
 
+  private static final String COUNT_NOW = "rows without a time count now";
+
   @TempDir Path directory;
 
   /**
@@ -74,6 +76,52 @@ final class ReplayRowsTest {
             "--where: "
                 + condition
                 + " (expected: COL=VALUE, COL!=VALUE, COL^=PREFIX, COL!^=PREFIX, 'COL in (A,B)', or <, <=, > or >= and a number such as 1250.5)");
+  }
+
+  @Test
+  void rowsAreDatedAndSelectedByTheirTime() throws IOException {
+    String rows = "k,t\na,2024-04-30 23:59\nb,2024-05-01 00:00\nc,\nd,2024-05-03 00:00\n";
+
+    Result result =
+        preview(
+            rows,
+            "--key k --time t --time-zone +02:00 --at 2024-05-02 --start 2024-05-01 --end 2024-05-03");
+
+    assertThat(result.events()).containsExactly("b 1", "c 1");
+    assertThat(result.times()).containsExactly("2024-04-30T22:00:00Z", "2024-05-01T22:00:00Z");
+    assertThat(result.notes()).containsExactly("--start skipped 1 row", "--end skipped 1 row");
+    assertThat(preview(rows, "--key k --end 2024-05-03").notes().get(0))
+        .contains("name its column with --time");
+  }
+
+  @Test
+  void anImportWithoutTimesSaysThatItsRowsCountNow() {
+    assertThat(
+            new Shell().runWithInput("k\na\nb\n", "replay", "--preview", "--key", "k", "-").err())
+        .containsOnlyOnce(COUNT_NOW);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '`',
+      value = {
+        "`\"ada\",\"1200\",\"bob\",\"950\"`       ; --no-header --key 1 --delta 2 ; paste - -",
+        "`\"ada\",\"1200\",\"bob\",\"950\"`       ; --key 1 --delta 2             ; paste - -",
+        "`\"zo\\xc3\\xab\",\"700\"`               ; --no-header --key 1 --delta 2 ; paste - -",
+        "ada~1200~bob~950                         ; --no-header --key 1 --delta 2 ; paste - -",
+        "k\tn~NULL\t1                             ; --key k --delta n ; --null 'NULL'",
+        "k\tn~a\\\\b\t1                           ; --key k --delta n ; mysql --batch --raw",
+        "a\t1~\\N\t2                              ; --no-header --key 1 --delta 2 ; --null '\\N'",
+        "k | n~----+--~a|b | 1~c | 2~(2 rows)     ; --key k --delta n ; psql --csv",
+        "a|1~\"b\"|2                              ; --no-header --key 1 --delta 2 ; --quote none",
+        "k    n~---  --~a b  1                    ; --key k --delta n ; sqlite3 -csv -header",
+        "-[ RECORD 1 ]~k | a~n | 1                ; --key k --delta n ; psql --csv",
+      })
+  void theDefaultOutputOfADatabaseGetsTheAdviceThatFitsIt(
+      String text, String options, String advice) throws IOException {
+    assertThat(preview(text.replace('~', '\n') + "\n", options).notes())
+        .anyMatch(note -> note.contains(advice));
   }
 
   @Test
@@ -499,7 +547,7 @@ final class ReplayRowsTest {
         events.stream().map(event -> event[2]).toList(),
         outcome.errLines().stream()
             .map(line -> line.replace(file, "f").replaceFirst("^tally: ", ""))
-            .filter(line -> !line.startsWith("nothing was sent"))
+            .filter(line -> !line.startsWith("nothing was sent") && !line.startsWith(COUNT_NOW))
             .toList());
   }
 }

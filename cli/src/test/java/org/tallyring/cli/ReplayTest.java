@@ -146,7 +146,7 @@ final class ReplayTest {
     Path one = Files.writeString(directory.resolve("one.csv"), "k,n\na,2\nb,0.5\n");
     Path two = Files.writeString(directory.resolve("two.csv"), "n,k\n3,a\n,c\nx,d\n5\n1,\n7,b\n");
 
-    Shell.Outcome outcome = replay(one, two.toString() + " --key k --delta n");
+    Shell.Outcome outcome = replay(one, two.toString() + " --key k --delta n --at 2026-11-30");
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.INPUT_REJECTED);
     assertThat(outcome.out()).isEqualTo("recorded 3, duplicate 0, rejected 5\n");
@@ -266,7 +266,7 @@ final class ReplayTest {
 
     shell.run(
         "metric", "create", "people", "--strategy", "distinct", "--server", cluster.address());
-    assertThat(replay(file, "--key k --user u --metric people").err()).isEmpty();
+    assertThat(replay(file, "--key k --user u --metric people --at 2026-11-30").err()).isEmpty();
   }
 
   @Test

@@ -1,27 +1,33 @@
 package org.tallyring.cli.ingest;
 
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.TimeOption;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.export.archive.ArchiveReplay;
 import org.tallyring.export.archive.ReplayPeriod;
+import org.tallyring.mapping.RowTimes;
+import org.tallyring.proto.time.TimeText;
 import picocli.CommandLine.Option;
 
-/** The options of {@code tally replay} that need an event archive. */
+/** The options of {@code tally replay} that also apply to an event archive, or only to one. */
 final class ArchiveReplayOptions {
 
   @Option(
       names = "--start",
       paramLabel = "TIME",
       description =
-          "With an event archive: the first event time to count, for example 2026-11-01 or 2026-11-01T07:15:00Z. Without an offset, in UTC.")
+          "The first event time to count, for example 2026-11-01 or 2026-11-01T07:15:00Z. Without an offset, in --time-zone.")
   private @Nullable String start;
 
   @Option(
       names = "--end",
       paramLabel = "TIME",
       description =
-          "With an event archive: count only earlier event times. In a restored namespace, also skip the deletions and restores from this time on.")
+          "Count only earlier event times. With an event archive and a restored namespace, also skip the deletions and restores from this time on.")
   private @Nullable String end;
 
   @Option(
@@ -31,20 +37,30 @@ final class ArchiveReplayOptions {
   private boolean withSources;
 
   ArchiveReplay.Settings settings() {
-    ReplayPeriod period =
+    RowTimes times = times(null, ZoneOffset.UTC);
+    return new ArchiveReplay.Settings(
         new ReplayPeriod(
-            start == null ? ReplayPeriod.ALL.startMillis() : TimeOption.millis("--start", start),
-            end == null ? ReplayPeriod.ALL.endMillis() : TimeOption.millis("--end", end));
-    if (period.startMillis() >= period.endMillis()) {
+            Objects.requireNonNullElse(times.start(), ReplayPeriod.ALL.startMillis()),
+            Objects.requireNonNullElse(times.end(), ReplayPeriod.ALL.endMillis())),
+        withSources);
+  }
+
+  RowTimes times(@Nullable String at, ZoneId zone) {
+    Long first = start == null ? null : TimeOption.millis("--start", start, zone);
+    Long last = end == null ? null : TimeOption.millis("--end", end, zone);
+    if (first != null && last != null && first >= last) {
       throw CliException.usage("--end", String.valueOf(end), "a time after --start");
     }
-    return new ArchiveReplay.Settings(period, withSources);
+    return new RowTimes(
+        at == null ? null : TimeOption.millis("--at", at, zone),
+        first,
+        last,
+        Stream.of(at, start, end).anyMatch(text -> text != null && !TimeText.hasOffset(text)));
   }
 
   void requireAbsent() {
-    if (start != null || end != null || withSources) {
-      throw CliException.usage(
-          "--start, --end and --with-sources need an event archive; filter other files with --where");
+    if (withSources) {
+      throw CliException.usage("--with-sources needs an event archive");
     }
   }
 }

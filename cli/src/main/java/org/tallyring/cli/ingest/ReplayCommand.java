@@ -174,7 +174,7 @@ public final class ReplayCommand implements Callable<Integer> {
     }
     endpoint.requireAbsent();
     archive.requireAbsent();
-    ReplayPlan plan = options.plan();
+    ReplayPlan plan = options.plan(archive);
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
     if (undo) {
       return undo(plan, inputs, target);

@@ -3,6 +3,7 @@ package org.tallyring.cli.ingest;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.console.failure.CliException;
@@ -119,12 +120,14 @@ final class ReplayOptions {
    *
    * @throws CliException if the options conflict
    */
-  ReplayPlan plan() {
+  ReplayPlan plan(ArchiveReplayOptions period) {
     if (metric != null && columns.hasMetric()) {
       throw CliException.usage("--metric cannot be used with --metric-column");
     }
     InputColumns mapping = columns.columns(metric);
-    RowOptions rowOptions = rows.options(mapping.rows().where());
+    RowOptions rowOptions =
+        rows.options(
+            mapping.rows().where(), period, Objects.requireNonNullElse(zone(), ZoneOffset.UTC));
     if (format == ReplayFormat.ITEMS) {
       rejectForFormat(mapping.given().stream().map(ColumnRef::option).findFirst().orElse(null));
       rejectForFormat(timeFormat == null ? null : "--time-format");

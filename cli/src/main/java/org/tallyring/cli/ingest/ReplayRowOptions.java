@@ -1,5 +1,6 @@
 package org.tallyring.cli.ingest;
 
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -42,12 +43,19 @@ final class ReplayRowOptions {
               + " order number.")
   private @Nullable String fillWithin;
 
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "The event time of rows that have none, such as 2026-11-30 for the totals of an earlier counter. Default: now.")
+  private @Nullable String at;
+
   /**
    * The parsed options.
    *
    * @throws CliException if they are invalid
    */
-  RowOptions options(List<RowCondition> where) {
+  RowOptions options(List<RowCondition> where, ArchiveReplayOptions period, ZoneId zone) {
     if (fillWithin != null && fillDown.isEmpty()) {
       throw CliException.usage("--fill-within needs --fill-down, which names the columns to fill");
     }
@@ -57,6 +65,7 @@ final class ReplayRowOptions {
         fillWithin == null ? null : new ColumnRef("--fill-within", fillWithin),
         skipBots,
         skipStatic,
-        dropQuery);
+        dropQuery,
+        period.times(at, zone));
   }
 }

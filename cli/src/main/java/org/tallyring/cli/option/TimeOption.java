@@ -1,6 +1,9 @@
 package org.tallyring.cli.option;
 
 import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.time.TimeText;
 
@@ -11,6 +14,15 @@ public final class TimeOption {
       "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
 
   private TimeOption() {}
+
+  /** As {@link #millis(String, String)}, with the zone of a time that has no offset. */
+  public static long millis(String option, String text, ZoneId zone) {
+    Instant time = Instant.ofEpochMilli(millis(option, text));
+    return (TimeText.hasOffset(text)
+            ? time
+            : time.atZone(ZoneOffset.UTC).withZoneSameLocal(zone).toInstant())
+        .toEpochMilli();
+  }
 
   public static long millis(String option, String text) {
     try {

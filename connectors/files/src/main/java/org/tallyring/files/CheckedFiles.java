@@ -27,6 +27,7 @@ import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.RowHandler;
+import org.tallyring.mapping.RowTimes;
 import org.tallyring.mapping.time.DateHours;
 import org.tallyring.topology.name.LabelRules;
 
@@ -315,6 +316,7 @@ final class CheckedFiles {
   /** Whether the rows of some file have event times. */
   boolean mayHaveTimes() {
     return plan.columns().time() != null
+        || plan.columns().rows().times().at() != null
         || forms.values().stream().anyMatch(form -> form.format().isLog());
   }
 
@@ -325,6 +327,13 @@ final class CheckedFiles {
 
   /** Whether a row is older than a time. Only the start of a stream is searched. */
   boolean hasTimeBefore(long millis) {
+    RowTimes times = plan.columns().rows().times();
+    if (times.start() != null && times.start() >= millis) {
+      return false;
+    }
+    if (times.at() != null && times.at() < millis) {
+      return true;
+    }
     OldRowFinder finder = new OldRowFinder(millis);
     forEachFile(
         (file, form, content) ->

@@ -161,7 +161,12 @@ final class ClientSink implements IncrementSink {
     Increment increment = failed.increment();
     InputRow row = suspects.remove(increment);
     String where = row == null ? Increments.describe(increment, metrics) : row.where();
-    rejections.rejected(where, String.valueOf(cause.getMessage()));
+    // The server's advice to use a new id would count an overlap with live writes twice.
+    rejections.rejected(
+        where,
+        cause.reason() == ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT
+            ? "event id: already counted with another metric, delta or event time. If a live write counted this event, nothing is missing: --end stops an import where live writes began. If it is another event, give --event-id a column that is unique"
+            : String.valueOf(cause.getMessage()));
   }
 
   /** Whether a failure is not specific to the increment, so that all others would fail too. */

@@ -3,7 +3,9 @@ package org.tallyring.files;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -32,6 +34,11 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   /** The horizontal rule below the header in database output and Markdown tables. */
   private static final Pattern HORIZONTAL_RULE = Pattern.compile("[|+ ]*:?--[-+|: ]*");
 
+  /** The last line of a table that psql prints. */
+  private static final Pattern ROW_COUNT = Pattern.compile("\\(\\d+ rows?\\)");
+
+  private static final Pattern OPENING_QUOTE = Pattern.compile("^\"|\\| *\"");
+
   private final InputColumns columns;
   private final char delimiter;
   private final boolean quoted;
@@ -41,6 +48,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   private final QuoteDetector detector;
   private final boolean detectsQuoting;
   private boolean warnedOfMerge;
+  private final Set<String> doubts = new HashSet<>();
 
   private @Nullable TableRows table;
   private @Nullable TableBoundary boundary;
@@ -172,8 +180,25 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         return true;
       }
     }
+    if (delimiter == '|' && fields > expectedFields && text.startsWith("|")) {
+      noteOnce(
+          "a row has more fields than the header; if a value contains |, " + DatabaseOutput.EXPORTS,
+          handler);
+    }
+    if ((delimiter == '\t' || delimiter == '|')
+        && (text.indexOf('\\') >= 0 || text.contains("NULL"))) {
+      for (int position : rows.used()) {
+        noteOnce(DatabaseOutput.doubt(get(position), delimiter, columns), handler);
+      }
+    }
     rows.emit(line.number(), this, fields, handler);
     return true;
+  }
+
+  private void noteOnce(@Nullable String doubt, RowHandler handler) {
+    if (doubt != null && doubts.add(doubt)) {
+      handler.note(doubt);
+    }
   }
 
   @Override
@@ -216,6 +241,9 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         fields == null ? QuotedRows.VIOLATION : countViolation(fields, line.number());
     if (violation == null && fields != null) {
       warnOfMergedRows(line, result, handler);
+      if (delimiter == '|' && dialect.quoting() == null && OPENING_QUOTE.matcher(text).find()) {
+        noteOnce(DatabaseOutput.QUOTES, handler);
+      }
       if (HeaderFinder.values(fields) > 0) {
         rows.emit(line.number(), fields::get, fields.size(), handler);
       }
@@ -247,7 +275,8 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   }
 
   private boolean isBlankRow() {
-    if (delimiter == '|' && HORIZONTAL_RULE.matcher(text).matches()) {
+    if (delimiter == '|'
+        && (HORIZONTAL_RULE.matcher(text).matches() || ROW_COUNT.matcher(text).matches())) {
       return true;
     }
     for (int i = 0; i < text.length(); i++) {
@@ -281,7 +310,8 @@ final class DelimitedReader implements RowReader, Positions.Fields {
             + expectedFields
             + ", "
             + expectedFieldsReason
-            + ")";
+            + ")"
+            + (delimiter == '|' ? "; if a value contains |, " + DatabaseOutput.EXPORTS : "");
   }
 
   /** Google Analytics names its total row, which has no key, in a field after the last column. */

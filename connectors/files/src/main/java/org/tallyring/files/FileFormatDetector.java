@@ -195,6 +195,10 @@ final class FileFormatDetector {
 
   private FileForm delimited(ReplayFormat format, List<String> lines, Charset charset)
       throws IOException {
+    String problem = DatabaseOutput.problem(lines, plan.columns());
+    if (problem != null) {
+      throw ConnectorException.invalid(file + ": " + problem);
+    }
     Character given = plan.delimiter();
     if (plan.format() == null && given == null && SyntaxDetector.isItems(lines)) {
       if (plan.columns().keys().isEmpty()) {

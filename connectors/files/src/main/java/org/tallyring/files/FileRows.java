@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
+import org.tallyring.mapping.RowOptions;
 
 /**
  * Passes the rows of one file to its parser, without query strings if those are dropped. It feeds
@@ -14,16 +15,16 @@ final class FileRows implements RowHandler {
 
   private final OptionEffects effects;
   private final Consumer<String> times;
-  private final boolean dropQuery;
+  private final RowOptions options;
   private final Consumer<String> notes;
   private RowHandler parser = RowHandler.NONE;
   private long lastLine;
 
   FileRows(
-      OptionEffects effects, Consumer<String> times, boolean dropQuery, Consumer<String> notes) {
+      OptionEffects effects, Consumer<String> times, RowOptions options, Consumer<String> notes) {
     this.effects = effects;
     this.times = times;
-    this.dropQuery = dropQuery;
+    this.options = options;
     this.notes = notes;
   }
 
@@ -43,13 +44,16 @@ final class FileRows implements RowHandler {
   }
 
   @Override
-  public void row(RawRow row) {
+  public void row(RawRow given) {
+    boolean isDatedByOption =
+        options.times().at() != null && given.time() != null && given.time().isBlank();
+    RawRow row = isDatedByOption ? given.withoutTime() : given;
     lastLine = row.line();
     effects.passed();
     if (row.time() != null) {
       times.accept(row.time());
     }
-    boolean hasQuery = dropQuery && row.key().indexOf('?') >= 0;
+    boolean hasQuery = options.dropQuery() && row.key().indexOf('?') >= 0;
     if (hasQuery) {
       effects.droppedQuery();
     }

@@ -6,8 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
+import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.RowHandler;
+import org.tallyring.mapping.RowTimes;
 import org.tallyring.mapping.time.TimeFormat;
 
 /**
@@ -27,6 +30,7 @@ final class OptionEffects {
   private boolean anyRow;
   private boolean droppedQuery;
   private boolean usedZone;
+  private boolean anyUntimed;
 
   /**
    * Creates the tracker for one import.
@@ -106,6 +110,26 @@ final class OptionEffects {
     anyRow = true;
   }
 
+  /**
+   * Records that a row has no time of its own.
+   *
+   * @throws ConnectorException if an option selects by time
+   */
+  void untimed(InputRow row) {
+    RowTimes times = plan.columns().rows().times();
+    if (times.at() == null && times.selects()) {
+      throw ConnectorException.invalid(
+          "--start and --end select by event time, and "
+              + row.where()
+              + " has none; name its column with --time");
+    }
+    if (times.at() == null && !anyUntimed) {
+      notes.accept(
+          "rows without a time count now, also in today's rankings and quotas, and cannot be undone; to date them, use --time or --at");
+    }
+    anyUntimed = true;
+  }
+
   /** Records that a query string was removed from a key. */
   void droppedQuery() {
     droppedQuery = true;
@@ -145,7 +169,16 @@ final class OptionEffects {
     if (anyRow && plan.columns().rows().dropQuery() && !droppedQuery) {
       notes.accept("--drop-query has no effect: no key has a query string");
     }
-    if (anyRow && plan.timeZone() != null && !usedZone) {
+    RowTimes times = plan.columns().rows().times();
+    if (anyRow && times.at() != null && !anyUntimed) {
+      notes.accept("--at has no effect: every row has a time");
+    }
+    if (times.hasLocal() && plan.timeZone() == null && namespaceZone != null && !usedZone) {
+      notes.accept(
+          "--at, --start and --end are read as UTC, but the namespace uses %s; add --time-zone %1$s for local times"
+              .formatted(namespaceZone));
+    }
+    if (anyRow && plan.timeZone() != null && !usedZone && !times.hasLocal()) {
       notes.accept("--time-zone has no effect: no row has a time without an offset");
     }
   }

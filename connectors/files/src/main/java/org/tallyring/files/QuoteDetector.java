@@ -142,6 +142,9 @@ final class QuoteDetector {
               + merging
               + " starts a field of several lines, or is an ordinary character");
     }
+    if (quoted == 0 && dependent > 0 && delimiter == '\t') {
+      notes.accept(file + ": " + DatabaseOutput.QUOTES);
+    }
     return null;
   }
 

@@ -19,6 +19,7 @@ import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowParser;
+import org.tallyring.mapping.RowTimes;
 import org.tallyring.mapping.TextNormalizer;
 
 /** Imports files: reads them in order and records their rows. */
@@ -208,7 +209,7 @@ public final class Replay {
         new FileRows(
             effects,
             effects.timesOf(file.name(), form),
-            plan.columns().rows().dropQuery(),
+            plan.columns().rows(),
             note -> files.noteOnce(file, file.name() + ": " + note));
     try (Content content = file.content(bytes -> progress.readTo(before + bytes))) {
       if (sink.tracksPositions() && form.format().hasTypedCells()) {
@@ -235,7 +236,7 @@ public final class Replay {
                 plan.newTimeFormat(form),
                 amounts,
                 normalizer,
-                rejections.sink(file.name(), recording(form, sink)));
+                rejections.sink(file.name(), recording(form, sink, effects)));
         amounts.readWith(numbers);
         parser.resume(readerState);
         handler.passTo(parser);
@@ -269,11 +270,23 @@ public final class Replay {
         : "nothing to count, there is no event";
   }
 
-  private Predicate<InputRow> recording(FileForm form, IncrementSink sink) {
-    return row -> {
+  private Predicate<InputRow> recording(FileForm form, IncrementSink sink, OptionEffects effects) {
+    RowTimes options = plan.columns().rows().times();
+    return given -> {
+      InputRow row =
+          given.timeMillis() == null && options.at() != null ? given.at(options.at()) : given;
       Long time = row.timeMillis();
+      if (given.timeMillis() == null) {
+        effects.untimed(given);
+      }
+      String excluding = time == null ? null : options.excluding(time);
+      if (excluding != null) {
+        effects.skipped(excluding);
+        leftOut++;
+        return true;
+      }
       // An access log has a fixed time format, so its times need no plausibility check.
-      if (time != null && !form.format().isLog()) {
+      if (time != null && given.timeMillis() != null && !form.format().isLog()) {
         times.add(time);
       }
       spellings.add(row.labels());

@@ -48,6 +48,12 @@ public record InputRow(
     }
   }
 
+  /** The same row with an event time. */
+  public InputRow at(long millis) {
+    return new InputRow(
+        file, line, span, key, user, amounts, sampleWeight, millis, eventId, labels);
+  }
+
   /** The minor units of the first amount. */
   public long delta() {
     return amounts.get(0).minorUnits();

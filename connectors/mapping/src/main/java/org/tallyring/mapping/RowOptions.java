@@ -23,7 +23,19 @@ public record RowOptions(
     @Nullable ColumnRef fillWithin,
     boolean skipBots,
     boolean skipStatic,
-    boolean dropQuery) {
+    boolean dropQuery,
+    RowTimes times) {
+
+  /** Creates the options without {@link RowTimes}. */
+  public RowOptions(
+      List<RowCondition> where,
+      List<ColumnRef> fillDown,
+      @Nullable ColumnRef fillWithin,
+      boolean skipBots,
+      boolean skipStatic,
+      boolean dropQuery) {
+    this(where, fillDown, fillWithin, skipBots, skipStatic, dropQuery, RowTimes.NONE);
+  }
 
   /** Counts every row as it is. */
   public static final RowOptions NONE =
@@ -45,7 +57,13 @@ public record RowOptions(
   /** The same options, with a function applied to each condition. */
   public RowOptions withConditions(UnaryOperator<RowCondition> change) {
     return new RowOptions(
-        where.stream().map(change).toList(), fillDown, fillWithin, skipBots, skipStatic, dropQuery);
+        where.stream().map(change).toList(),
+        fillDown,
+        fillWithin,
+        skipBots,
+        skipStatic,
+        dropQuery,
+        times);
   }
 
   /**
@@ -82,6 +100,12 @@ public record RowOptions(
     }
     if (skipStatic) {
       filters.add(SKIP_STATIC);
+    }
+    if (times.start() != null) {
+      filters.add("--start");
+    }
+    if (times.end() != null) {
+      filters.add("--end");
     }
     return filters;
   }
