@@ -82,7 +82,7 @@ groups:
       - alert: TallyringProducerIsWrong
         expr: |
           sum by (cluster, shard, reason) (
-            rate(tallyring_refused_increments_total{reason=~"BAD_.*|METRIC_NOT_FOUND|USER_REQUIRED|SESSION_EXPIRED|SEQUENCE_GAP"}[5m])
+            rate(tallyring_refused_increments_total{reason=~"BAD_.*|METRIC_NOT_FOUND|NAMESPACE_NOT_FOUND|USER_REQUIRED|SESSION_EXPIRED|SEQUENCE_GAP"}[5m])
           ) > 0
         for: 5m
         labels: {severity: warning}

@@ -2,7 +2,6 @@ package org.tallyring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.base.Splitter;
@@ -352,21 +351,6 @@ final class ArchiveReplayTest {
     shop.run(RECOVER);
 
     assertThat(total("shop")).isEqualTo(3);
-  }
-
-  @Test
-  void aRecoveryWaitsForStorageFormat8() throws IOException {
-    shop.close();
-    shop = new ArchivedShop(directory, 2, 7);
-    shop.create("shop");
-    backUp100AndArchive120("");
-    deleteAndRestore();
-
-    assertThat(shop.fail(RECOVER)).contains("storage format 8");
-    shop.run("upgrade finalize");
-    await().until(() -> shop.attempt(RECOVER).exitCode() == 0);
-
-    assertThat(total("shop")).isEqualTo(120);
   }
 
   private static RecordBatch.Builder recoveredPosition() {

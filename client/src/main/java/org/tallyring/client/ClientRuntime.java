@@ -52,6 +52,7 @@ final class ClientRuntime implements AutoCloseable {
   private final FailureReporter failures;
   private final FailureLog failedOpen;
   private final FailureLog failedClosed;
+  private final CircuitBreaker breaker;
   private final TopologyFeed feed;
   private final Reader reader;
   private final MetricCatalog catalog;
@@ -74,6 +75,7 @@ final class ClientRuntime implements AutoCloseable {
     failures = new FailureReporter(given.onFailure, new FailureLog(loop, log), loop);
     failedOpen = new FailureLog(loop, log);
     failedClosed = new FailureLog(loop, log);
+    breaker = new CircuitBreaker(loop::nanoTime);
     feed = new TopologyFeed(given.servers, channels, loop, random);
     reader =
         new Reader(given.namespace, given.deadline, feed, channels, loop, timer, callbacks, random);
@@ -156,6 +158,10 @@ final class ClientRuntime implements AutoCloseable {
 
   int scale(String metric) {
     return catalog.scale(metric);
+  }
+
+  CircuitBreaker breaker() {
+    return breaker;
   }
 
   /** The log of the quota calls that failed open, or of those that failed closed. */

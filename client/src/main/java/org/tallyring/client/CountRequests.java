@@ -3,6 +3,7 @@ package org.tallyring.client;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.List;
+import org.tallyring.client.recording.Row;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
@@ -11,6 +12,9 @@ import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.GetSeriesResponse;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.BucketWidth;
@@ -58,6 +62,25 @@ record CountRequests(String namespace) {
         request.getKeys(0),
         ReadRequest.calling(CounterServiceGrpc::newStub, CounterServiceStub::getCounts, request),
         response -> response.getCounts(0).getCount());
+  }
+
+  /** Reads the quota of a row's key, and changes nothing. */
+  ReadRequest<RecordResponse, RowCount> quota(Row row, Quota quota) {
+    ByteString key = ByteString.copyFrom(row.key());
+    RecordRequest.Builder request =
+        RecordRequest.newBuilder().setNamespace(namespace).setMajorUnits(quota.isDecimal());
+    request
+        .addIncrementsBuilder()
+        .setMetric(row.metric())
+        .setKey(key)
+        .setDelta(0)
+        .setLimited(quota.toRowQuota().toRead());
+    return new ReadRequest<>(
+        "quota",
+        key,
+        ReadRequest.calling(
+            CounterServiceGrpc::newStub, CounterServiceStub::record, request.build()),
+        response -> response.getCounts(0));
   }
 
   /** A series with an explicit step. */

@@ -69,6 +69,11 @@ final class FailureLog {
     }
   }
 
+  /** Counts a failure whose cause has been logged. */
+  synchronized void addSilently() {
+    total++;
+  }
+
   /** The number of failures so far. */
   synchronized long total() {
     return total;

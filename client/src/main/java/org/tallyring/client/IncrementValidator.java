@@ -37,15 +37,20 @@ final class IncrementValidator {
   }
 
   Row checked(Increment increment) {
+    return checked(increment, /* hasQuota= */ false);
+  }
+
+  /** With a quota, the delta may be 0. */
+  Row checked(Increment increment, boolean hasQuota) {
     try {
-      return toRow(increment);
+      return toRow(increment, hasQuota);
     } catch (TallyringException rejected) {
       onRejection.accept(rejected.reason());
       throw rejected;
     }
   }
 
-  private Row toRow(Increment increment) {
+  private Row toRow(Increment increment, boolean hasQuota) {
     check(increment.metric(), increment.sharedKey());
     if (!increment.amounts().isEmpty()) {
       increment.amounts().keySet().forEach(Arguments::checkMetric);
@@ -56,7 +61,7 @@ final class IncrementValidator {
           ErrorReason.ERROR_REASON_BAD_USER, KeyRules.violation("user", user, 0, user.length));
     }
     checkEventId(increment.sharedEventId());
-    if (increment.isZero()) {
+    if (increment.isZero() && !hasQuota) {
       Arguments.reject(ErrorReason.ERROR_REASON_BAD_DELTA, "delta: 0 (expected: any other number)");
     }
     if (increment.isTimed()) {

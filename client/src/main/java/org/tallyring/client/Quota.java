@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
@@ -40,17 +41,16 @@ public final class Quota {
   }
 
   private static Quota of(long maximum, Window per, long lastMillis) {
+    return of(
+        org.tallyring.proto.v1.Quota.newBuilder()
+            .setMaximum(maximum)
+            .setPer(per)
+            .setLastMillis(lastMillis));
+  }
+
+  private static Quota of(org.tallyring.proto.v1.Quota.Builder limit) {
     return new Quota(
-        new RowQuota(
-            List.of(
-                org.tallyring.proto.v1.Quota.newBuilder()
-                    .setMaximum(maximum)
-                    .setPer(per)
-                    .setLastMillis(lastMillis)
-                    .build()),
-            List.of()),
-        DEFAULT_TIMEOUT,
-        /* failsOpen= */ false);
+        new RowQuota(List.of(limit.build()), List.of()), DEFAULT_TIMEOUT, /* failsOpen= */ false);
   }
 
   /**
@@ -85,6 +85,25 @@ public final class Quota {
   /** As {@link #last(long, Duration)}, in major units. */
   public static Quota last(BigDecimal maximum, Duration span) {
     return last(0, span).withMaximum(maximum);
+  }
+
+  /**
+   * A maximum in minor units for a billing period that includes today, in the namespace's time
+   * zone.
+   *
+   * @param end the day on which the quota resets, at most 366 days after the start
+   */
+  public static Quota between(long maximum, LocalDate start, LocalDate end) {
+    return of(
+        org.tallyring.proto.v1.Quota.newBuilder()
+            .setMaximum(maximum)
+            .setStartDate(start.toString())
+            .setEndDate(end.toString()));
+  }
+
+  /** As {@link #between(long, LocalDate, LocalDate)}, in major units. */
+  public static Quota between(BigDecimal maximum, LocalDate start, LocalDate end) {
+    return between(0, start, end).withMaximum(maximum);
   }
 
   private Quota withMaximum(BigDecimal maximum) {

@@ -13,7 +13,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.tallyring.client.recording.CountedOutcome;
 import org.tallyring.client.recording.Row;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.RowCount;
 
 /** One increment with a quota, from its recording to its result. */
 final class QuotaCall {
@@ -32,8 +34,9 @@ final class QuotaCall {
   private final Quota quota;
   private final CountedOutcome outcome;
   private final long shedBefore;
+  private final boolean skipped;
 
-  QuotaCall(ClientRuntime runtime, Row row, Quota quota) {
+  QuotaCall(ClientRuntime runtime, Row row, boolean onlyReads, Quota quota) {
     this.runtime = runtime;
     this.row = row;
     this.quota = quota;
@@ -43,7 +46,33 @@ final class QuotaCall {
             ? null
             : "increment: has an event time, a value or amounts (expected: only a delta, with a quota)");
     shedBefore = runtime.recorder().shedBatches();
-    outcome = runtime.recorder().recordAndCount(row.withQuota(quota.toRowQuota()));
+    Row limited = row.withQuota(quota.toRowQuota());
+    skipped = runtime.breaker().rejects(this::read);
+    outcome =
+        skipped || onlyReads
+            ? CountedOutcome.unsent(limited)
+            : runtime.recorder().recordAndCount(limited);
+    if (skipped) {
+      outcome.completeExceptionally(
+          TallyringException.definite(
+              ErrorReason.ERROR_REASON_DEADLINE,
+              "not sent, because earlier calls have timed out and no server has responded since"));
+    } else if (onlyReads) {
+      var unused =
+          read(Duration.ofNanos(quota.timeoutNanos()))
+              .thenAccept(state -> outcome.complete(state, quota.toRowQuota()))
+              .whenComplete(
+                  (done, failure) -> {
+                    if (failure != null) {
+                      outcome.completeExceptionally(Errors.unwrap(failure));
+                    }
+                  });
+    }
+  }
+
+  private CompletableFuture<RowCount> read(Duration timeout) {
+    Reader reader = runtime.reader();
+    return reader.sendInternal(new CountRequests(reader.namespace()).quota(row, quota), timeout);
   }
 
   Decision await() {
@@ -78,13 +107,15 @@ final class QuotaCall {
 
   private Decision result() {
     if (outcome.cancel(false)) {
-      return undecided(runtime.recorder().timeout(row, outcome));
+      return undecided(runtime.recorder().timeout(row, outcome), /* timedOut= */ true);
     }
     try {
       outcome.join();
     } catch (CompletionException failed) {
-      return undecided((TallyringException) Objects.requireNonNull(failed.getCause()));
+      TallyringException cause = (TallyringException) Objects.requireNonNull(failed.getCause());
+      return undecided(cause, cause.reason() == ErrorReason.ERROR_REASON_DEADLINE);
     }
+    runtime.breaker().decided();
     Optional<Instant> reset =
         outcome.resetMillis() == 0
             ? Optional.empty()
@@ -98,7 +129,7 @@ final class QuotaCall {
             Optional.empty()),
         retryAfter(reset),
         reset.map(time -> until(time, outcome.limit().getLastMillis())),
-        runtime.scale(row.metric()));
+        outcome.scale() >= 0 ? outcome.scale() : runtime.scale(row.metric()));
   }
 
   /** Before storage format 5, a shard reports only the reset time. */
@@ -121,14 +152,19 @@ final class QuotaCall {
     return count >= maximum ? 0 : maximum - count < 0 ? Long.MAX_VALUE : maximum - count;
   }
 
-  private Decision undecided(TallyringException cause) {
+  private Decision undecided(TallyringException cause, boolean timedOut) {
     if (!cause.isRetryable() && !cause.isInDoubt() && !SERVER_FAILURES.contains(cause.reason())) {
       throw cause;
     }
     // A flood must not switch off the limiter that is there to stop it.
-    boolean open = quota.failsOpen() && runtime.recorder().shedBatches() == shedBefore;
+    boolean shed = runtime.recorder().shedBatches() != shedBefore;
+    boolean open = quota.failsOpen() && !shed;
     String note = open ? "The quota failed open." : "The quota failed closed.";
-    runtime.undecided(open).add(new RecordFailure(row.toIncrement(), cause), 1, note);
+    if (skipped || (timedOut && !shed && !runtime.breaker().timedOut(this::read))) {
+      runtime.undecided(open).addSilently();
+    } else {
+      runtime.undecided(open).add(new RecordFailure(row.toIncrement(), cause), 1, note);
+    }
     QuotaResult failed = new QuotaResult(open, 0, 0, Optional.empty(), Optional.of(cause));
     return new Decision(failed, Optional.empty(), Optional.empty(), 0);
   }

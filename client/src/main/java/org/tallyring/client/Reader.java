@@ -27,6 +27,7 @@ import org.tallyring.proto.round.RoundChannels;
 import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -121,6 +122,19 @@ final class Reader implements AutoCloseable {
   /** As {@link #send(ReadRequest)}, with a timeout instead of the deadline. */
   <R, A> A send(ReadRequest<R, A> request, Duration timeout) {
     return request.converter().apply(await(start(request, timeout)));
+  }
+
+  /** As {@link #sendAsync}, for the client's own use: the result completes on the loop. */
+  <R, A> CompletableFuture<A> sendInternal(ReadRequest<R, A> request, Duration timeout) {
+    try {
+      return start(request, timeout).thenApply(request.converter());
+    } catch (IllegalStateException isClosed) {
+      return CompletableFuture.failedFuture(
+          TallyringException.definite(
+              ErrorReason.ERROR_REASON_NOT_READY, "not sent, because the client is closed"));
+    } catch (TallyringException hasStopped) {
+      return CompletableFuture.failedFuture(hasStopped);
+    }
   }
 
   /** Sends a request without blocking. */

@@ -137,9 +137,12 @@ public final class TallyringClient implements AutoCloseable {
     return decide(one(metric, key, quota), quota);
   }
 
-  /** As {@link #decide(String, String, Quota)}, for a positive delta without an event time. */
+  /**
+   * As {@link #decide(String, String, Quota)}, for a positive delta without an event time. A delta
+   * of 0 only reads the quota.
+   */
   public Decision decide(Increment increment, Quota quota) {
-    return new QuotaCall(runtime, validator.checked(increment), quota).await();
+    return quotaCall(increment, quota).await();
   }
 
   /** As {@link #decide(String, String, Quota)}, without blocking. */
@@ -151,7 +154,7 @@ public final class TallyringClient implements AutoCloseable {
    * As {@link #decide(Increment, Quota)}, without blocking. Cancelling withdraws an unsent call.
    */
   public CompletableFuture<Decision> decideAsync(Increment increment, Quota quota) {
-    return new QuotaCall(runtime, validator.checked(increment), quota).future(decision -> decision);
+    return quotaCall(increment, quota).future(decision -> decision);
   }
 
   /** As {@link #decide(String, String, Quota)}, with a result in minor units. */
@@ -166,8 +169,12 @@ public final class TallyringClient implements AutoCloseable {
 
   /** As {@link #decideAsync(Increment, Quota)}, with a result in minor units. */
   public CompletableFuture<QuotaResult> tryAcquireAsync(Increment increment, Quota quota) {
-    return new QuotaCall(runtime, validator.checked(increment), quota)
-        .future(Decision::inMinorUnits);
+    return quotaCall(increment, quota).future(Decision::inMinorUnits);
+  }
+
+  private QuotaCall quotaCall(Increment increment, Quota quota) {
+    return new QuotaCall(
+        runtime, validator.checked(increment, /* hasQuota= */ true), increment.isZero(), quota);
   }
 
   private static Increment one(String metric, String key, Quota quota) {

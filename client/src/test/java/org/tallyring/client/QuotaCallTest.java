@@ -104,6 +104,22 @@ final class QuotaCallTest {
   }
 
   @Test
+  void afterThreeTimeoutsCallsFailAtOnceUntilAServerResponds() {
+    for (int i = 0; i < 3; i++) {
+      assertThat(client.decide("clicks", "a", HASTY).allowed()).isFalse();
+    }
+
+    // Nothing advances the loop, so a call that waited would never end.
+    Decision skipped = client.decide("clicks", "b", PATIENT.failOpen());
+    assertThat(skipped.allowed()).isTrue();
+    assertThat(skipped.failure().orElseThrow().isInDoubt()).isFalse();
+    assertThat(List.of(client.failedClosed(), client.failedOpen())).containsExactly(3L, 1L);
+
+    cluster.start();
+    await().pollInSameThread().until(() -> acquire("clicks", "c", PATIENT).failure().isEmpty());
+  }
+
+  @Test
   void theHeaderFitsAStructuredFieldInteger() {
     connect();
 

@@ -1,12 +1,13 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -14,10 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.client.TallyringException;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.systemtests.chaos.ClusterCounts;
@@ -28,6 +26,7 @@ import org.tallyring.systemtests.chaos.Replays;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Verdict;
 import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
@@ -89,6 +88,7 @@ final class UpgradeIT {
       cluster.holdFormat(true);
       cluster.replace(cluster.names(), null);
       awaitStatus(cluster, "the storage format is held at " + PreviousRelease.STORAGE_FORMAT);
+      assertDatedQuotaNeedsUpgrade(cluster);
       assertThat(cluster.tally().run("upgrade", "finalize").exitCode()).isZero();
       awaitStatus(cluster, "format " + StorageFormat.LATEST);
       // These writes switch the ranges, whose journals then have both formats.
@@ -99,6 +99,7 @@ final class UpgradeIT {
               .toString();
       assertThat(cluster.api().post("/v1/namespaces/default/events", events).status())
           .isEqualTo(200);
+      await().until(() -> datedQuota(cluster).status() == 200);
       cluster.replace(Tier.isSoak() ? cluster.names() : List.of("node-2"), null);
       assertCountedExactlyOnce(cluster, sent);
     }
@@ -109,19 +110,24 @@ final class UpgradeIT {
     List<String> nodes = cluster.aggregatorAddresses();
     try (TallyringClient upgraded = client(cluster, nodes.get(0), BOARD);
         TallyringClient earlier = client(cluster, nodes.get(1), BOARD)) {
-      reads.check(upgraded, /* severalKeys= */ true);
-      reads.check(earlier, /* severalKeys= */ false);
-      assertNeedsUpgrade(earlier, Query.of("points").ranksOf("a", "b"));
-      assertNeedsUpgrade(earlier, Query.of("points").rankKeys().except("a"));
-      assertNeedsUpgrade(upgraded, Query.of("points").rankKeys().except("a").requireComplete());
+      reads.check(upgraded);
+      reads.check(earlier);
     }
   }
 
-  private static void assertNeedsUpgrade(TallyringClient client, Query query) {
-    assertThatThrownBy(() -> client.query(query))
-        .isInstanceOfSatisfying(
-            TallyringException.class,
-            old -> assertThat(old.reason()).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
+  /** The previous release could not replay it. */
+  private static void assertDatedQuotaNeedsUpgrade(ProcessCluster cluster) {
+    assertThat(datedQuota(cluster).body().path("reason").asText()).isEqualTo("UPGRADE_REQUIRED");
+  }
+
+  private static ClusterApi.RestResponse datedQuota(ProcessCluster cluster) {
+    LocalDate today = LocalDate.now(ZoneOffset.UTC);
+    return cluster
+        .api()
+        .post(
+            "/v1/namespaces/default/events",
+            "{\"metric\":\"clicks\",\"key\":\"a\",\"maximum\":9,\"start\":\"%s\",\"end\":\"%s\"}"
+                .formatted(today.minusDays(1), today.plusDays(2)));
   }
 
   private static TallyringClient client(ProcessCluster cluster, String server, String namespace) {

@@ -24,7 +24,7 @@ final class RecordAmounts {
       names = "--delta",
       paramLabel = "N",
       description =
-          "The amount to add, such as 3, or 19.99 for a metric with a scale; negative to subtract. Default: 1.")
+          "The amount to add, such as 3, or 19.99 for a metric with a scale; negative to subtract. With a quota, 0 only reads it. Default: 1.")
   private @Nullable String delta;
 
   @Option(
@@ -44,7 +44,7 @@ final class RecordAmounts {
       names = "--maximum",
       paramLabel = "N",
       description =
-          "Count the increment only if the key's count stays at or below N. Needs --per or --last.")
+          "Count the increment only if the key's count stays at or below N. Needs --per, --last, or --start and --end.")
   private @Nullable String maximum;
 
   @Option(
@@ -60,10 +60,22 @@ final class RecordAmounts {
   private @Nullable String last;
 
   @Option(
+      names = "--start",
+      paramLabel = "DATE",
+      description = "The first day of the period of --maximum, such as 2026-12-17.")
+  private @Nullable String start;
+
+  @Option(
+      names = "--end",
+      paramLabel = "DATE",
+      description = "The day after that period, on which the quota resets.")
+  private @Nullable String end;
+
+  @Option(
       names = "--limit",
       paramLabel = "N/PERIOD",
       description =
-          "A maximum for a span or window, such as 10/1s or 10000/month. Repeatable; the increment counts only if it passes all.")
+          "A maximum for a period, such as 10/1s, 10000/month or 100/2026-12-17..2027-01-17. Repeatable; the increment counts only if it passes all.")
   private List<String> limits = new ArrayList<>();
 
   @Option(
@@ -78,9 +90,9 @@ final class RecordAmounts {
     if (sampleWeight != null) {
       increment.setSampleWeight(sampleWeight);
     }
-    boolean single = maximum != null || per != null || last != null;
+    boolean single = maximum != null || per != null || last != null || start != null || end != null;
     if (single && !limits.isEmpty()) {
-      throw CliException.usage("--limit cannot be used with --maximum, --per or --last");
+      throw CliException.usage("--limit cannot be used with --maximum or its period");
     }
     boolean limited = single || !limits.isEmpty();
     if (Booleans.countTrue(delta != null || limited, value != null, !amounts.isEmpty()) > 1) {
@@ -100,12 +112,16 @@ final class RecordAmounts {
     } else if (limited) {
       try {
         LimitedDelta.Builder quota =
-            single ? QuotaText.parse(maximum, per, last).toBuilder() : LimitedDelta.newBuilder();
+            single
+                ? QuotaText.parse(maximum, per, last, start, end).toBuilder()
+                : LimitedDelta.newBuilder();
         limits.forEach(limit -> quota.addLimits(limit(limit)));
         increment.setDelta(0).setLimited(quota.setDelta(Decimals.amount(delta())));
       } catch (IllegalArgumentException invalid) {
         throw CliException.usage("--" + invalid.getMessage());
       }
+    } else if (delta().signum() == 0) {
+      throw CliException.usage("--delta", String.valueOf(delta), "a number other than 0");
     } else {
       Decimals.setDelta(increment, delta());
     }
@@ -114,22 +130,28 @@ final class RecordAmounts {
   private static LimitedDelta limit(String text) {
     int slash = text.indexOf('/');
     String period = text.substring(slash + 1);
+    String maximum = text.substring(0, Math.max(0, slash));
+    int dots = period.indexOf("..");
     boolean isSpan = period.matches("\\d.*");
     try {
-      return QuotaText.parse(
-          text.substring(0, Math.max(0, slash)), isSpan ? null : period, isSpan ? period : null);
+      return dots >= 0
+          ? QuotaText.parse(
+              maximum, null, null, period.substring(0, dots), period.substring(dots + 2))
+          : QuotaText.parse(maximum, isSpan ? null : period, isSpan ? period : null, null, null);
     } catch (IllegalArgumentException invalid) {
       throw CliException.usage(
-          "--limit", text, "N/SPAN such as 10/1s, or N/" + QuotaText.WINDOW_RULE);
+          "--limit",
+          text,
+          "N/SPAN such as 10/1s, N/START..END with two dates, or N/" + QuotaText.WINDOW_RULE);
     }
   }
 
   private BigDecimal delta() {
-    BigDecimal number = delta == null ? BigDecimal.ONE : Amounts.number("--delta", delta);
-    if (number.signum() == 0) {
-      throw CliException.usage("--delta", String.valueOf(delta), "a number other than 0");
-    }
-    return number;
+    return delta == null ? BigDecimal.ONE : Amounts.number("--delta", delta);
+  }
+
+  boolean onlyReadsQuota() {
+    return delta().signum() == 0;
   }
 
   /** For example {@code +3}, {@code = 58.4} or {@code input=320, output=80}. */

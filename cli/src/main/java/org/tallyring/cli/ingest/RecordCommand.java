@@ -208,7 +208,11 @@ public final class RecordCommand implements Callable<Integer> {
         String outcome =
             response.getRejected() > 0
                 ? "above the maximum: "
-                : response.getApplied() == 0 && eventId != null ? "already recorded " : "recorded ";
+                : amounts.onlyReadsQuota()
+                    ? "quota of "
+                    : response.getApplied() == 0 && eventId != null
+                        ? "already recorded "
+                        : "recorded ";
         String metricName = request.getIncrements(0).getMetric();
         StringBuilder line =
             new StringBuilder(
@@ -217,8 +221,7 @@ public final class RecordCommand implements Callable<Integer> {
                     + (metricName.isEmpty() ? "" : "/" + metricName)
                     + " of "
                     + TerminalText.of(key)
-                    + " "
-                    + amounts);
+                    + (amounts.onlyReadsQuota() ? "" : " " + amounts));
         counted.forEach((name, value) -> line.append(", ").append(name).append(' ').append(value));
         if (wait != 0) {
           line.append(wait > 0 ? ", retry after " + wait + " ms" : ", never passes");

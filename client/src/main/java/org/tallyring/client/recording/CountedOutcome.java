@@ -4,8 +4,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringException;
+import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.RowResults;
 
 /**
@@ -19,6 +21,7 @@ public final class CountedOutcome extends CompletableFuture<RecordResult> {
   private boolean hasCount;
   private long resetMillis;
   private boolean rejected;
+  private int scale = -1;
   private long retryAfterMillis;
   private Quota limit = Quota.getDefaultInstance();
 
@@ -42,6 +45,26 @@ public final class CountedOutcome extends CompletableFuture<RecordResult> {
       retryAfterMillis = detailed ? results.getDecisions(row).getRetryAfterMillis() : 0;
       limit = quota.limits().get(detailed ? results.getDecisions(row).getTightest() : 0);
     }
+  }
+
+  /** The outcome of a row with a quota that no recorder sends. */
+  public static CountedOutcome unsent(Row row) {
+    return new CountedOutcome(row);
+  }
+
+  /** Completes an unsent row with the state of its quota. */
+  public void complete(RowCount state, RowQuota quota) {
+    count = state.getCount();
+    hasCount = true;
+    resetMillis = state.hasResetTime() ? ProtoTimes.millis(state.getResetTime()) : 0;
+    scale = state.getScale();
+    limit = quota.inMinorUnits(scale).limits().get(state.getTightest());
+    complete(RecordResult.APPLIED);
+  }
+
+  /** The scale of the metric; -1 unless the response had it. */
+  public int scale() {
+    return scale;
   }
 
   /** The tightest limit of the row's quota, in minor units. */

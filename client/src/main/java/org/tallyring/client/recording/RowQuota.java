@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.LimitedDelta;
 import org.tallyring.proto.v1.Quota;
 
 /**
@@ -28,6 +30,28 @@ public record RowQuota(List<Quota> limits, List<BigDecimal> decimals) {
       scaled[i] = scaled[i].toBuilder().setMaximum(maximum.getAsLong()).build();
     }
     return new RowQuota(List.of(scaled), List.of());
+  }
+
+  /**
+   * The form of a unary request, with a delta of 0. Its maximums are in major units if there are
+   * decimals.
+   */
+  public LimitedDelta toRead() {
+    LimitedDelta.Builder read =
+        LimitedDelta.newBuilder().setDelta(Amount.newBuilder().setInteger(0));
+    for (int i = 0; i < limits.size(); i++) {
+      Quota limit = limits.get(i);
+      read.addLimitsBuilder()
+          .setMaximum(
+              decimals.isEmpty()
+                  ? Amount.newBuilder().setInteger(limit.getMaximum()).build()
+                  : Decimals.amount(decimals.get(i)))
+          .setPer(limit.getPer())
+          .setLastMillis(limit.getLastMillis())
+          .setStartDate(limit.getStartDate())
+          .setEndDate(limit.getEndDate());
+    }
+    return read.build();
   }
 
   /** A single limit is not nested, so that shards of 0.4.0 accept it. */

@@ -38,7 +38,8 @@ public final class QuotaResults {
         .setRetryAfterMillis(decision.getRetryAfterMillis());
   }
 
-  private static RowCount.Builder state(Quota limit, long count, long resetMillis) {
+  /** The state of one limit; {@code resetMillis} is 0 for never. */
+  public static RowCount.Builder state(Quota limit, long count, long resetMillis) {
     long remaining = Math.max(0, LongMath.saturatedSubtract(limit.getMaximum(), count));
     RowCount.Builder state = RowCount.newBuilder().setCount(count).setRemaining(remaining);
     return resetMillis == 0 ? state : state.setResetTime(ProtoTimes.timestamp(resetMillis));

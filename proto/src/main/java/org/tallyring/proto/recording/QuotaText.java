@@ -1,5 +1,6 @@
 package org.tallyring.proto.recording;
 
+import com.google.common.base.Strings;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Lists;
 import java.time.Duration;
@@ -34,7 +35,7 @@ public final class QuotaText {
 
   /** The form of several limits, for error messages. */
   public static final String LIMITS_RULE =
-      "1 to " + MAX_LIMITS + " limits, each a maximum with per or last, and no other maximum";
+      "1 to " + MAX_LIMITS + " limits, each a maximum with its period, and no other maximum";
 
   /** A span of this many buckets includes at most 5% more time than it should. */
   private static final int PRECISE_BUCKETS = 20;
@@ -48,9 +49,13 @@ public final class QuotaText {
    * @throws IllegalArgumentException with a message that starts with the name of the invalid field
    */
   public static LimitedDelta parse(
-      @Nullable String maximum, @Nullable String per, @Nullable String last) {
+      @Nullable String maximum,
+      @Nullable String per,
+      @Nullable String last,
+      @Nullable String start,
+      @Nullable String end) {
     if (maximum == null) {
-      throw invalid("maximum", "none", "a number, because per and last belong to a quota");
+      throw invalid("maximum", "none", "a number, because a period belongs to a quota");
     }
     LimitedDelta.Builder limited =
         LimitedDelta.newBuilder()
@@ -58,6 +63,19 @@ public final class QuotaText {
                 Decimals.amount(
                     Decimals.parse(maximum)
                         .orElseThrow(() -> invalid("maximum", maximum, "a number"))));
+    if (start != null || end != null) {
+      if (per != null || last != null) {
+        throw invalid(
+            per == null ? "last" : "per",
+            per == null ? String.valueOf(last) : per,
+            "none, with start and end");
+      }
+      QuotaDates dates = QuotaDates.parse(Strings.nullToEmpty(start), Strings.nullToEmpty(end));
+      return limited
+          .setStartDate(dates.start().toString())
+          .setEndDate(dates.end().toString())
+          .build();
+    }
     if (last == null) {
       return limited
           .setPer(
@@ -69,7 +87,7 @@ public final class QuotaText {
                           invalid(
                               "per",
                               per == null ? "none" : per,
-                              WINDOW_RULE + "; or a span in last")))
+                              WINDOW_RULE + "; or a span in last; or start and end")))
           .build();
     }
     if (per != null) {
@@ -91,7 +109,9 @@ public final class QuotaText {
     return Decimals.of(quota.getMaximum(), scale)
         + switch (quota.getPer()) {
           case WINDOW_UNSPECIFIED ->
-              " in the last " + DurationText.format(Duration.ofMillis(quota.getLastMillis()));
+              QuotaDates.areIn(quota)
+                  ? " from " + quota.getStartDate() + " until " + quota.getEndDate()
+                  : " in the last " + DurationText.format(Duration.ofMillis(quota.getLastMillis()));
           case WINDOW_ALL -> " in total";
           default -> " per " + Windows.name(quota.getPer());
         };
@@ -111,7 +131,7 @@ public final class QuotaText {
     return "";
   }
 
-  private static IllegalArgumentException invalid(String field, String value, String rule) {
+  static IllegalArgumentException invalid(String field, String value, String rule) {
     return new IllegalArgumentException(field + ": " + value + " (expected: " + rule + ")");
   }
 }

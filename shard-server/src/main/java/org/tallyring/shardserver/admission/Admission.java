@@ -17,7 +17,6 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
-import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.memory.StateReservation;
 import org.tallyring.shardserver.quota.Quotas;
 
@@ -72,13 +71,13 @@ public final class Admission {
             // First, so that the retry of an admitted batch is never rejected.
             sessions,
             this::checkSize,
-            this::checkRecovered,
+            this::noteRecovered,
             new DiskCheck(disks),
             rate,
             batch ->
                 batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(),
             new RowCheck(validator, dryRun, memory::checkRejection),
-            new QuotaCheck(),
+            new QuotaCheck(pipeline::allowedFormat),
             new PrefetchCheck(engine.history()),
             memory,
             // A definition can change counts, as a restore does, so it precedes the checks of
@@ -167,15 +166,12 @@ public final class Admission {
         : null;
   }
 
-  private @Nullable Verdict checkRecovered(Candidate batch) {
-    if (!batch.submission().batch().recovered()) {
-      return null;
+  private @Nullable Verdict noteRecovered(Candidate batch) {
+    if (batch.submission().batch().recovered()) {
+      // Like a restore, it can lower counts that the minimums do not track.
+      minimums.controlQueued();
     }
-    // Like a restore, it can lower counts that the minimums do not track.
-    minimums.controlQueued();
-    return Feature.RECOVERED_BATCHES.isIn(pipeline.allowedFormat())
-        ? null
-        : batch.respond(BatchResponses.recoveryNeedsUpgrade());
+    return null;
   }
 
   /**

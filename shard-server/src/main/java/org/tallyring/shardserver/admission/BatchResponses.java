@@ -23,7 +23,6 @@ import org.tallyring.proto.v1.RowResults;
 import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
-import org.tallyring.shardserver.history.Feature;
 
 /** Builds the responses to batches, so that each outcome is worded in one place. */
 public final class BatchResponses {
@@ -98,16 +97,6 @@ public final class BatchResponses {
     return RecordStreamResponse.newBuilder()
         .setOutcome(Outcome.OUTCOME_REFUSED)
         .setError(Errors.toProto(error));
-  }
-
-  /** Rejects a recovered batch, whose source positions the previous release would ignore. */
-  public static RecordStreamResponse.Builder recoveryNeedsUpgrade() {
-    return refused(
-        Errors.of(
-            Code.FAILED_PRECONDITION,
-            ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-            "a recovery needs storage format %d. Upgrade every shard and run `tally upgrade finalize`, or recover with the CLI of the previous release"
-                .formatted(Feature.RECOVERED_BATCHES.format())));
   }
 
   /** Reports that the batch may or may not have been applied. */

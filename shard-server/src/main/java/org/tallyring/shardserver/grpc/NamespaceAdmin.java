@@ -86,9 +86,7 @@ final class NamespaceAdmin {
     admin.guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
     admin.guarded(AdminServiceGrpc.getDeleteMetricKeysMethod(), corrections::deleteMetricKeys);
     admin.guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);
-    admin.unary(
-        AdminServiceGrpc.getRecordRecoveredMethod(),
-        request -> routing.router.recover(request, watch.view().format()));
+    admin.unary(AdminServiceGrpc.getRecordRecoveredMethod(), routing.router::recover);
 
     var webhooks =
         new WebhookEditor(editor, namespaces, routing.coordination.deliveries(), routing.clock());

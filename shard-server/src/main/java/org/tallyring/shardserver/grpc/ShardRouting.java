@@ -56,7 +56,9 @@ public final class ShardRouting {
     owners = new RangeOwners(shard.id(), watch);
     fanOut = new ShardFanOut(shard.table(), ranges, owners, peers, scheduler);
     var forwarding = new Forwarding(peers, scheduler);
-    router = new BatchRouter(shard.table().rangeCount(), ranges, owners, forwarding, namespaces);
+    router =
+        new BatchRouter(
+            shard.table().rangeCount(), ranges, owners, forwarding, namespaces, shard.meters());
     webhooks =
         new WebhookGateway(shard.id(), clock(), shard.environment()::nanos, this::pauseElsewhere);
   }

@@ -166,7 +166,14 @@ public final class ShardServices implements AutoCloseable {
     String clusterId = watch.view().config().getId();
     RowRecorder rows =
         new RowRecorder(
-            clusterId, table, router, counts::counts, namespaces, clock, routing.scheduler);
+            clusterId,
+            table,
+            router,
+            counts,
+            routing.shard.meters(),
+            namespaces,
+            clock,
+            routing.scheduler);
     var counter =
         new CounterEndpoint(
             rows,

@@ -3,13 +3,16 @@ package org.tallyring.shardserver.read;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.KeptFrom;
@@ -26,7 +29,11 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.KeyCount;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.RowCount;
+import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.DirectLookups;
@@ -38,6 +45,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.TimeSelection;
+import org.tallyring.topology.window.WindowLevel;
 
 /** Serves GetCounts from the local ranges and from the owners of the other ranges. */
 public final class CountsReader {
@@ -50,6 +58,8 @@ public final class CountsReader {
    * bucket that expires in between.
    */
   private static final int MAX_ROUNDS = 3;
+
+  private static final Interval ALL_TIME = Interval.window(WindowLevel.ALL, 0);
 
   private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
@@ -73,9 +83,102 @@ public final class CountsReader {
               BucketWidth width = NamespaceDirectory.bucketWidth(namespace, request.getMetric());
               TimeSelection selection =
                   Selections.of(Selections.withExclusiveEnd(request.getWindow(), width));
-              return counts(
-                  request, selection, namespace, keys, now, KeptBuckets.EVERYTHING, MAX_ROUNDS);
+              Supplier<CompletableFuture<GetCountsResponse>> ofBuckets =
+                  () ->
+                      counts(
+                          request,
+                          selection,
+                          namespace,
+                          keys,
+                          now,
+                          KeptBuckets.EVERYTHING,
+                          MAX_ROUNDS);
+              return isWithinHorizon(request, namespace)
+                  ? ofHits(request, selection, namespace, keys, now, ofBuckets)
+                  : ofBuckets.get();
             });
+  }
+
+  /** Whether a request is for a span that ends now, and whose hits a fixed window retains. */
+  private static boolean isWithinHorizon(GetCountsRequest request, NamespaceDefinition namespace) {
+    MetricDefinition metric = Namespaces.metric(namespace, request.getMetric()).orElseThrow();
+    WindowSelector window = request.getWindow();
+    return window.hasLast()
+        && !window.hasTime()
+        && !window.hasSealed()
+        && !metric.getSampled()
+        && ProtoTimes.duration(window.getLast())
+                .compareTo(Duration.ofMillis(metric.getFixedWindow().getHorizonMillis()))
+            <= 0;
+  }
+
+  /** Reads a span as a quota does, unless an owner is of a release that cannot. */
+  private CompletableFuture<GetCountsResponse> ofHits(
+      GetCountsRequest request,
+      TimeSelection selection,
+      NamespaceDefinition namespace,
+      Map<Integer, List<ByteString>> keys,
+      long now,
+      Supplier<CompletableFuture<GetCountsResponse>> ofBuckets) {
+    Resolved span =
+        Selections.resolve(
+            selection,
+            now,
+            Namespaces.latenessMillis(namespace),
+            BucketWidth.MILLISECOND.in(Namespaces.calendar(namespace)),
+            KeptBuckets.EVERYTHING);
+    Quota quota =
+        Quota.newBuilder()
+            .setLastMillis(span.interval().endMillis() - span.interval().startMillis())
+            .build();
+    return query(request.getMetric(), ALL_TIME, quota, namespace, keys)
+        .thenCompose(
+            found ->
+                hasQuotas(found)
+                    ? CompletableFuture.completedFuture(
+                        response(request, label(request, span, namespace, keys, now), found))
+                    : ofBuckets.get());
+  }
+
+  private static boolean hasQuotas(QueryCountsResponse found) {
+    return found.getQuotasCount() == found.getCountsCount();
+  }
+
+  /** Reads the state of a valid quota for each of some valid keys. */
+  public CompletableFuture<Map<ByteString, RowCount>> quotas(
+      NamespaceDefinition namespace, String metric, Quota quota, List<ByteString> keys) {
+    return query(metric, ALL_TIME, quota, namespace, fanOut.byRange(namespace, keys))
+        .thenApply(
+            found -> {
+              if (!hasQuotas(found)) {
+                throw Errors.of(
+                    Code.FAILED_PRECONDITION,
+                    ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+                    "a shard before 0.9.0 cannot read a quota with a delta of 0. Upgrade all shards first");
+              }
+              Map<ByteString, RowCount> byKey = new HashMap<>();
+              for (int i = 0; i < found.getCountsCount(); i++) {
+                byKey.put(found.getCounts(i).getKey(), found.getQuotas(i));
+              }
+              if (!byKey.keySet().containsAll(keys)) {
+                throw DirectLookups.noOwner();
+              }
+              return byKey;
+            });
+  }
+
+  private static AnswerLabel.Builder label(
+      GetCountsRequest request,
+      Resolved resolved,
+      NamespaceDefinition namespace,
+      Map<Integer, List<ByteString>> keys,
+      long now) {
+    return Selections.label(resolved)
+        .setAsOfTime(ProtoTimes.timestamp(now))
+        .setRangesTotal(keys.size())
+        .setValues(Values.areKeptBy(namespace, request.getMetric()))
+        .setSampled(Namespaces.isSampled(namespace, request.getMetric()))
+        .setScale(Namespaces.scale(namespace, request.getMetric()));
   }
 
   /**
@@ -103,17 +206,11 @@ public final class CountsReader {
           ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
           "window: this date range is retained only in buckets of several lengths. Use QueryService.Query");
     }
-    return query(request.getMetric(), resolved.interval(), namespace, keys)
+    return query(request.getMetric(), resolved.interval(), null, namespace, keys)
         .thenCompose(
             found -> {
               if (found.getNotKeptCount() == 0) {
-                AnswerLabel.Builder label =
-                    Selections.label(resolved)
-                        .setAsOfTime(ProtoTimes.timestamp(now))
-                        .setRangesTotal(keys.size())
-                        .setValues(Values.areKeptBy(namespace, request.getMetric()))
-                        .setSampled(Namespaces.isSampled(namespace, request.getMetric()))
-                        .setScale(Namespaces.scale(namespace, request.getMetric()));
+                AnswerLabel.Builder label = label(request, resolved, namespace, keys, now);
                 return CompletableFuture.completedFuture(response(request, label, found));
               }
               if (rounds == 1) {
@@ -127,16 +224,24 @@ public final class CountsReader {
   private CompletableFuture<QueryCountsResponse> query(
       String metric,
       Interval interval,
+      @Nullable Quota quota,
       NamespaceDefinition namespace,
       Map<Integer, List<ByteString>> keys) {
     return fanOut
         .read(
             keys.keySet(),
             new ShardFanOut.Read<>(
-                ids -> fanOut.localParts(ids, rangeReader(namespace, metric, interval, keys)),
+                ids ->
+                    fanOut.localParts(
+                        ids,
+                        quota == null
+                            ? rangeReader(namespace, metric, interval, keys)
+                            : quotaReader(namespace, metric, quota, keys)),
                 RangeServiceGrpc.getQueryCountsMethod(),
                 ranges ->
-                    QueryCountsRequest.newBuilder()
+                    (quota == null
+                            ? QueryCountsRequest.newBuilder()
+                            : QueryCountsRequest.newBuilder().setQuota(quota))
                         .setNamespace(namespace.getName())
                         .setMetric(metric)
                         .setInterval(Intervals.toProto(interval))
@@ -156,8 +261,32 @@ public final class CountsReader {
     Interval interval = Intervals.fromProto(request.getInterval(), Namespaces.calendar(namespace));
     Map<Integer, List<ByteString>> keys = fanOut.byRange(namespace, request.getKeysList());
     return fanOut
-        .local(keys.keySet(), rangeReader(namespace, request.getMetric(), interval, keys))
+        .local(
+            keys.keySet(),
+            request.hasQuota()
+                ? quotaReader(namespace, request.getMetric(), request.getQuota(), keys)
+                : rangeReader(namespace, request.getMetric(), interval, keys))
         .thenApply(CountsReader::merge);
+  }
+
+  private BiFunction<Integer, RangeEngine, QueryCountsResponse> quotaReader(
+      NamespaceDefinition namespace,
+      String metric,
+      Quota quota,
+      Map<Integer, List<ByteString>> keys) {
+    BucketWidth width = NamespaceDirectory.bucketWidth(namespace, metric);
+    return (rangeId, engine) -> {
+      QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
+      for (ByteString key : keys.getOrDefault(rangeId, List.of())) {
+        RowCount state =
+            engine
+                .reads()
+                .quota(namespace.getUid(), metric, width, quota, key.toByteArray(), clock.millis());
+        part.addQuotas(state).addCountsBuilder().setKey(key).setCount(state.getCount());
+      }
+      part.addRangesBuilder().setRangeId(rangeId);
+      return part.build();
+    };
   }
 
   /** A range that does not retain the interval reports its retention instead of counts. */

@@ -17,10 +17,10 @@ import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.RangeOwners;
 
@@ -35,6 +35,7 @@ public final class BatchRouter {
   private final RangeOwners owners;
   private final Forwarding forwarding;
   private final NamespaceDirectory namespaces;
+  private final ShardMeters meters;
   private volatile List<BatchRouter> neighbours = List.of();
 
   public BatchRouter(
@@ -42,12 +43,14 @@ public final class BatchRouter {
       ShardRanges ranges,
       RangeOwners owners,
       Forwarding forwarding,
-      NamespaceDirectory namespaces) {
+      NamespaceDirectory namespaces,
+      ShardMeters meters) {
     this.rangeCount = rangeCount;
     this.ranges = ranges;
     this.owners = owners;
     this.forwarding = forwarding;
     this.namespaces = namespaces;
+    this.meters = meters;
   }
 
   /** Sets the other shards in this process, whose ranges then receive batches directly. */
@@ -91,7 +94,7 @@ public final class BatchRouter {
   CompletableFuture<RecordStreamResponse> route(
       ByteString session, ReceivedBatch batch, Sender sender) {
     if (batch.recovered()) {
-      return refused(
+      return rejected(
           session,
           batch,
           Errors.invalid(
@@ -103,8 +106,7 @@ public final class BatchRouter {
   }
 
   /** Routes a recovered batch from an admin, and fails unless it is applied. */
-  public CompletableFuture<RecordRecoveredResponse> recover(
-      RecordRecoveredRequest request, int format) {
+  public CompletableFuture<RecordRecoveredResponse> recover(RecordRecoveredRequest request) {
     ReceivedBatch batch = parse(request.getBatch());
     // The caller is authorized only for the namespace of the request.
     if (!batch.recovered() || !batch.namespace().equals(request.getNamespace())) {
@@ -113,9 +115,7 @@ public final class BatchRouter {
           "batch",
           "batch: a batch must have `recovered`, and the namespace of its request");
     }
-    if (!Feature.RECOVERED_BATCHES.isIn(format)) {
-      throw Errors.fromProto(BatchResponses.recoveryNeedsUpgrade().getError());
-    }
+
     return route(request.getSessionId(), batch, Sender.PATIENT, true)
         .thenApply(
             response -> {
@@ -138,14 +138,14 @@ public final class BatchRouter {
       ByteString session, ReceivedBatch batch, Sender sender, boolean forward) {
     int rangeId = batch.rangeId();
     if (rangeId < 0 || rangeId >= rangeCount) {
-      return refused(session, batch, RangeOwners.noSuchRange(rangeId, rangeCount));
+      return rejected(session, batch, RangeOwners.noSuchRange(rangeId, rangeCount));
     }
     Optional<RangeHandle> held = find(rangeId);
     if (held.isPresent()) {
       return namespaces
           .find(batch.namespace(), batch.metrics())
           .thenCompose(namespace -> submit(held.get(), session, batch, namespace, sender))
-          .exceptionallyCompose(failure -> refused(session, batch, Errors.unwrap(failure)));
+          .exceptionallyCompose(failure -> rejected(session, batch, Errors.unwrap(failure)));
     }
     if (!forward) {
       return refused(session, batch, owners.notOwner(rangeId));
@@ -207,6 +207,13 @@ public final class BatchRouter {
     return forwarding
         .send(owner.getAddress(), session, batch, sender.deadline())
         .thenApply(response -> withBatchId(session, batch, response));
+  }
+
+  /** As {@link #refused}, for a batch that no range will see and meter. */
+  private CompletableFuture<RecordStreamResponse> rejected(
+      ByteString session, ReceivedBatch batch, Throwable error) {
+    meters.rejected(Errors.reasonOf(Errors.toProto(error)), batch.increments());
+    return refused(session, batch, error);
   }
 
   /** The response that rejects a batch without applying any of it. */

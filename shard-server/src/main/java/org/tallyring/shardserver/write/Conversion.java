@@ -41,6 +41,11 @@ record Conversion(
     return Values.areKeptBy(metric) || amount.getInteger() != 0;
   }
 
+  /** Whether an increment only reads its quota. */
+  boolean readsQuota(int index) {
+    return empty.contains(index) && request.getIncrements(index).hasLimited();
+  }
+
   /** For each row of a batch of these increments, the index of its increment. */
   List<Integer> rows(List<Integer> increments) {
     List<Integer> rows = new ArrayList<>();

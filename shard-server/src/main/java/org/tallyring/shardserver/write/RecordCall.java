@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.write;
 
 import com.google.common.collect.ContiguousSet;
+import java.util.OptionalLong;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.admission.Sender;
@@ -18,10 +19,14 @@ record RecordCall(
     Sender sender,
     RowOutcomes outcomes) {
 
-  static RecordCall of(RecordRequest received, NamespaceDefinition namespace, Sender sender) {
+  static RecordCall of(
+      RecordRequest received, NamespaceDefinition namespace, Sender sender, long nowMillis) {
     Conversion conversion =
         RowUnits.convert(
-            received, namespace, ContiguousSet.closedOpen(0, received.getIncrementsCount()));
+            received,
+            namespace,
+            ContiguousSet.closedOpen(0, received.getIncrementsCount()),
+            OptionalLong.of(nowMillis));
     long current = 0;
     long legacy = 0;
     if (!received.getRequestId().isEmpty()) {

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.write;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.Status;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import org.tallyring.proto.error.Errors;
@@ -81,7 +82,7 @@ final class RequestContexts {
       // The whole definition decides the warning of a quota.
       original.addMetrics((then.equals(units(now)) ? now : then).toBuilder().setName(name));
     }
-    return RowUnits.convert(current.received(), original.build(), increments);
+    return RowUnits.convert(current.received(), original.build(), increments, OptionalLong.empty());
   }
 
   private static List<String> names(Conversion conversion, List<Integer> increments) {

@@ -164,6 +164,8 @@ final class RowBatches {
         .setMaximum(limited.getMaximum().getInteger())
         .setPerValue(limited.getPerValue())
         .setLastMillis(limited.getLastMillis())
+        .setStartDate(limited.getStartDate())
+        .setEndDate(limited.getEndDate())
         .addAllLimits(Lists.transform(limited.getLimitsList(), RowBatches::quotaOf))
         .build();
   }

@@ -13,12 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.GetCountsRequest;
-import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
@@ -30,7 +28,9 @@ import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.shardserver.write.RowBatches.RangeBatch;
 import org.tallyring.topology.range.RangeTable;
 
@@ -72,6 +72,7 @@ public final class RowRecorder {
   private final RangeTable table;
   private final BatchRouter router;
   private final UnchangedCounts unchanged;
+  private final ShardMeters meters;
   private final NamespaceDirectory namespaces;
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
@@ -80,7 +81,8 @@ public final class RowRecorder {
       String clusterId,
       RangeTable table,
       BatchRouter router,
-      Function<GetCountsRequest, CompletableFuture<GetCountsResponse>> counts,
+      CountsReader counts,
+      ShardMeters meters,
       NamespaceDirectory namespaces,
       InstantSource clock,
       ScheduledExecutorService scheduler) {
@@ -88,6 +90,7 @@ public final class RowRecorder {
     this.table = table;
     this.router = router;
     this.unchanged = new UnchangedCounts(counts);
+    this.meters = meters;
     this.namespaces = namespaces;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -98,6 +101,20 @@ public final class RowRecorder {
     if (sender.hasLeft()) {
       throw notSent(request, Errors.fromProto(BatchResponses.senderLeft().getError()));
     }
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(this::namespaceOf)
+        .whenComplete(
+            (namespace, failure) -> {
+              if (failure != null) {
+                meters.rejected(
+                    Errors.reasonOf(Calls.toStatus(failure)), request.getIncrementsCount());
+              }
+            })
+        .thenCompose(namespace -> record(request, namespace, sender));
+  }
+
+  /** Checks a request as a whole, and finds its namespace. */
+  private CompletableFuture<NamespaceDefinition> namespaceOf(RecordRequest request) {
     int count = request.getIncrementsCount();
     if (count == 0 || count > MAX_INCREMENTS) {
       throw Errors.invalid(
@@ -131,14 +148,15 @@ public final class RowRecorder {
     }
     return namespaces
         .find(request.getNamespace(), metrics(request))
-        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notSent(request, failure)))
-        .thenCompose(namespace -> record(request, namespace, sender));
+        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notSent(request, failure)));
   }
 
   private CompletableFuture<RecordResponse> record(
       RecordRequest request, NamespaceDefinition namespace, Sender sender) {
-    RecordCall call = RecordCall.of(request, namespace, sender);
-    if (request.getRequestId().isEmpty()) {
+    RecordCall call = RecordCall.of(request, namespace, sender, clock.millis());
+    if (request.getRequestId().isEmpty()
+        || IntStream.range(0, request.getIncrementsCount())
+            .allMatch(call.conversion()::readsQuota)) {
       // No earlier attempt can have given them another outcome.
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));
     }
@@ -216,7 +234,7 @@ public final class RowRecorder {
   /**
    * Rejects every invalid increment, and returns whether there is one. All others are then skipped.
    */
-  private static boolean rejectInvalid(
+  private boolean rejectInvalid(
       List<RangeBatch> parts, Map<RowBatches.Part, BatchViolation> violations, RecordCall call) {
     RowOutcomes outcomes = call.outcomes();
     Map<Integer, com.google.rpc.Status> failures = call.conversion().failures();
@@ -229,6 +247,7 @@ public final class RowRecorder {
       com.google.rpc.Status cause = Errors.toProto(toError(part, violation));
       if (violation.rows().isEmpty()) {
         outcomes.settle(part.rows(), RowOutcome.ROW_OUTCOME_REJECTED, cause);
+        meters.rejected(violation.reason(), part.rows().size());
       } else {
         cause = failures.getOrDefault(part.rows().get(violation.rows().get(0).row()), cause);
       }
@@ -238,9 +257,11 @@ public final class RowRecorder {
         com.google.rpc.Status failure = failures.get(index);
         // After a failed lookup, the increment stays in doubt.
         if (!outcomes.isKnown(index)) {
+          ErrorReason reason = failure == null ? row.reason() : Errors.reasonOf(failure);
+          meters.rejected(reason, 1);
           outcomes.reject(
               index,
-              failure == null ? row.reason() : Errors.reasonOf(failure),
+              reason,
               failure == null ? part.inRequest(row.message(), row.row()) : failure.getMessage());
         }
       }

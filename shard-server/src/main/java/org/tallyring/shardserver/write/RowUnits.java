@@ -25,7 +25,11 @@ import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.LimitedDelta;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.shardserver.engine.batch.QuotaRules;
+import org.tallyring.shardserver.engine.batch.RowViolation;
+import org.tallyring.topology.name.KeyRules;
 
 /**
  * Converts the numbers of increments to the minor units of their metrics, and detects event times
@@ -36,6 +40,8 @@ final class RowUnits {
 
   private final RecordRequest request;
   private final Map<String, MetricDefinition> metrics;
+  private final NamespaceDefinition namespace;
+  private final OptionalLong nowMillis;
   private final Set<Integer> empty = new HashSet<>();
 
   /** Ends the conversion of an increment. */
@@ -48,15 +54,24 @@ final class RowUnits {
     }
   }
 
-  private RowUnits(RecordRequest request, NamespaceDefinition namespace) {
+  private RowUnits(RecordRequest request, NamespaceDefinition namespace, OptionalLong nowMillis) {
     this.request = request;
+    this.namespace = namespace;
+    this.nowMillis = nowMillis;
     metrics = Maps.uniqueIndex(namespace.getMetricsList(), MetricDefinition::getName);
   }
 
-  /** Converts the increments at some indexes of a request. */
+  /**
+   * Converts the increments at some indexes of a request.
+   *
+   * @param nowMillis empty if they are known to have been valid
+   */
   static Conversion convert(
-      RecordRequest request, NamespaceDefinition namespace, Iterable<Integer> indexes) {
-    RowUnits units = new RowUnits(request, namespace);
+      RecordRequest request,
+      NamespaceDefinition namespace,
+      Iterable<Integer> indexes,
+      OptionalLong nowMillis) {
+    RowUnits units = new RowUnits(request, namespace, nowMillis);
     Map<Integer, Status> failures = new HashMap<>();
     RecordRequest.Builder converted = null;
     for (int row : indexes) {
@@ -153,12 +168,23 @@ final class RowUnits {
       LimitedDelta limited = increment.getLimited();
       Amount cost = limited.hasDelta() ? limited.getDelta() : integer(1);
       long delta = minorUnits(row, "delta", cost, metric);
-      if (delta == 0 && signOfDecimal(cost) <= 0) {
+      if (delta == 0 && signOfDecimal(cost) < 0) {
         throw invalid(
-            ErrorReason.ERROR_REASON_BAD_DELTA, row, "delta", "0", "positive, with a maximum");
+            ErrorReason.ERROR_REASON_BAD_DELTA,
+            row,
+            "delta",
+            "negative",
+            "at least 0, with a maximum");
       }
-      return increment.toBuilder()
-          .setLimited(limits(row, limited, metric).setDelta(integer(delta)));
+      LimitedDelta converted = limits(row, limited, metric).setDelta(integer(delta)).build();
+      if (delta == 0 && signOfDecimal(cost) == 0) {
+        if (nowMillis.isPresent()) {
+          checkQuotaRead(
+              row, increment, RowBatches.quotaOf(converted), metric, nowMillis.getAsLong());
+        }
+        empty.add(row);
+      }
+      return increment.toBuilder().setLimited(converted);
     }
     if (increment.getDecimalDelta().isEmpty()
         && !(request.getMajorUnits() && metric.getScale() > 0)) {
@@ -173,6 +199,32 @@ final class RowUnits {
       empty.add(row);
     }
     return increment.toBuilder().clearDecimalDelta().setDelta(delta);
+  }
+
+  /** A delta of 0 only reads its quota. It has no row, so no range validates it. */
+  private void checkQuotaRead(
+      int row, Increment increment, Quota quota, MetricDefinition metric, long now)
+      throws InvalidIncrement {
+    byte[] key = increment.getKey().toByteArray();
+    String badKey = KeyRules.violation(key, 0, key.length);
+    RowViolation badQuota = QuotaRules.violation(row, quota, metric, namespace, now);
+    if (request.getBlind()) {
+      throw rejected(
+          ErrorReason.ERROR_REASON_NOT_PERMITTED,
+          "a quota reveals counts, so it needs the role write");
+    } else if (badKey != null) {
+      throw rejected(ErrorReason.ERROR_REASON_BAD_KEY, "increments[" + row + "]." + badKey);
+    } else if (increment.hasEventTimeMillis()) {
+      throw invalid(ErrorReason.ERROR_REASON_BAD_QUOTA, row, "time", "set", "none, with a maximum");
+    } else if (badQuota != null) {
+      throw rejected(
+          badQuota.reason(), RowBatches.RangeBatch.inRequest(badQuota.message(), row, row));
+    }
+  }
+
+  private static InvalidIncrement rejected(ErrorReason reason, String message) {
+    return new InvalidIncrement(
+        Errors.toProto(Errors.of(Errors.codeOfRejection(reason), reason, message)));
   }
 
   private static int signOfDecimal(Amount amount) {

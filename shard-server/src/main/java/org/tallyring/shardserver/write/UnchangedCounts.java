@@ -3,29 +3,38 @@ package org.tallyring.shardserver.write;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.ListMultimap;
+import com.google.protobuf.ByteString;
+import com.google.rpc.Status;
 import io.grpc.Status.Code;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
-import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.topology.name.KeyRules;
 
 /**
- * Returns the counts of increments that add nothing, such as an amount that rounds to 0. They have
- * no row for a range to report on, so their keys are read after the request's writes.
+ * Returns the counts of increments that add nothing, such as an amount that rounds to 0, or a delta
+ * of 0 with a quota. They have no row for a range to report on, so their keys are read after the
+ * request's writes.
  */
-record UnchangedCounts(Function<GetCountsRequest, CompletableFuture<GetCountsResponse>> reader) {
+record UnchangedCounts(CountsReader reader) {
+
+  private record QuotaRead(String metric, Quota quota) {}
 
   /** Reads one metric at a time, because the outcomes are not thread-safe. */
   CompletableFuture<Void> addTo(RecordCall call) {
-    CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    CompletableFuture<Void> done = addQuotas(call);
     if (!call.request().getReturnCounts() || call.request().getBlind()) {
       return done;
     }
@@ -34,6 +43,7 @@ record UnchangedCounts(Function<GetCountsRequest, CompletableFuture<GetCountsRes
       Increment increment = call.request().getIncrements(index);
       byte[] key = increment.getKey().toByteArray();
       if (increment.getAmountsCount() <= 1
+          && !increment.hasLimited()
           && call.outcomes().lacksCount(index)
           && KeyRules.violation(key, 0, key.length) == null) {
         byMetric.put(Iterables.getOnlyElement(Conversion.metrics(increment)), index);
@@ -41,6 +51,43 @@ record UnchangedCounts(Function<GetCountsRequest, CompletableFuture<GetCountsRes
     }
     for (String metric : byMetric.keySet()) {
       done = done.thenCompose(previous -> read(call, metric, byMetric.get(metric)));
+    }
+    return done;
+  }
+
+  /**
+   * The reads are concurrent, because each key can have its own quota. Their results are added in
+   * turn.
+   */
+  private CompletableFuture<Void> addQuotas(RecordCall call) {
+    ListMultimap<QuotaRead, Integer> reads = ArrayListMultimap.create();
+    for (int index : call.conversion().empty()) {
+      Increment increment = call.request().getIncrements(index);
+      if (increment.hasLimited() && call.outcomes().lacksCount(index)) {
+        reads.put(
+            new QuotaRead(increment.getMetric(), RowBatches.quotaOf(increment.getLimited())),
+            index);
+      }
+    }
+    NamespaceDefinition namespace = call.conversion().namespace();
+    CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    for (QuotaRead read : reads.keySet()) {
+      List<Integer> indexes = reads.get(read);
+      List<ByteString> keys =
+          indexes.stream().map(index -> call.request().getIncrements(index).getKey()).toList();
+      var states = reader.quotas(namespace, read.metric, read.quota, keys);
+      int scale = Namespaces.scale(namespace, read.metric);
+      done =
+          done.thenCompose(previous -> states)
+              .thenAccept(
+                  byKey -> {
+                    for (int i = 0; i < keys.size(); i++) {
+                      RowCount state = Objects.requireNonNull(byKey.get(keys.get(i)));
+                      call.outcomes()
+                          .setCount(indexes.get(i), state.toBuilder().setScale(scale).build());
+                    }
+                  })
+              .exceptionally(failure -> leaveOut(call, indexes, failure));
     }
     return done;
   }
@@ -54,7 +101,7 @@ record UnchangedCounts(Function<GetCountsRequest, CompletableFuture<GetCountsRes
     request.getWindowBuilder().setWindow(Window.WINDOW_ALL);
     indexes.forEach(index -> request.addKeys(call.request().getIncrements(index).getKey()));
     return reader
-        .apply(request.build())
+        .counts(request.build())
         .thenAccept(
             found -> {
               RowCount.Builder count = RowCount.newBuilder().setScale(found.getLabel().getScale());
@@ -64,18 +111,22 @@ record UnchangedCounts(Function<GetCountsRequest, CompletableFuture<GetCountsRes
                         indexes.get(i), count.setCount(found.getCounts(i).getCount()).build());
               }
             })
-        .exceptionally(
-            failure -> {
-              call.outcomes()
-                  .leaveOut(
-                      indexes,
-                      Errors.toProto(
-                          Errors.of(
-                              Code.UNAVAILABLE,
-                              ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
-                              "cannot read the count. Retry: "
-                                  + Errors.toProto(Calls.toStatus(failure)).getMessage())));
-              return null;
-            });
+        .exceptionally(failure -> leaveOut(call, indexes, failure));
+  }
+
+  private static @Nullable Void leaveOut(
+      RecordCall call, List<Integer> indexes, Throwable failure) {
+    Status cause = Errors.toProto(Calls.toStatus(failure));
+    call.outcomes()
+        .leaveOut(
+            indexes,
+            Errors.reasonOf(cause) == ErrorReason.ERROR_REASON_UPGRADE_REQUIRED
+                ? cause
+                : Errors.toProto(
+                    Errors.of(
+                        Code.UNAVAILABLE,
+                        ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
+                        "cannot read the count. Retry: " + cause.getMessage())));
+    return null;
   }
 }

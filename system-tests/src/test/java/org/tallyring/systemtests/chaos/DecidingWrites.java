@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -128,6 +130,11 @@ public final class DecidingWrites implements AutoCloseable {
     if (random.nextBoolean()) {
       // A span never counts more than all time, so the outcome does not depend on the clock.
       quota = quota.and(Quota.last(maximum, Duration.ofSeconds(1 + random.nextInt(120))));
+    }
+    if (random.nextBoolean()) {
+      // These days hold every call of the run, so they count as all time does.
+      LocalDate today = LocalDate.now(ZoneOffset.UTC);
+      quota = quota.and(Quota.between(maximum, today.minusDays(40), today.plusDays(40)));
     }
     boolean fits = add("calls", key, 0) < maximum;
     expect(

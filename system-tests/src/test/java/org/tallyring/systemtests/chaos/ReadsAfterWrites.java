@@ -29,18 +29,14 @@ public final class ReadsAfterWrites {
     random = new Random(seed);
   }
 
-  /**
-   * Writes and reads through a client.
-   *
-   * @param severalKeys whether its server supports the ranks of several keys
-   */
-  public void check(TallyringClient client, boolean severalKeys) {
+  /** Writes and reads through a client. */
+  public void check(TallyringClient client) {
     try (CombinedReads reads =
         new CombinedReads(client, KEYS, key -> key, counts, ranks, random.nextLong())) {
       for (int step = 0; step < STEPS; step++) {
         write(client).join();
         CompletableFuture<?> inFlight = write(client);
-        assertThat(reads.read(severalKeys)).as("failed reads").isEmpty();
+        assertThat(reads.read(/* severalKeys= */ true)).as("failed reads").isEmpty();
         inFlight.join();
       }
       assertThat(counts.descriptions()).isEmpty();

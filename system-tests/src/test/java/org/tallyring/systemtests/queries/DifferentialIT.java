@@ -257,7 +257,7 @@ final class DifferentialIT {
   void combinedReadsSeeAcknowledgedWrites() {
     try (TallyringClient client =
         create("board", Map.of("name", "board", "metrics", List.of("points")))) {
-      new ReadsAfterWrites("points", SEED).check(client, /* severalKeys= */ true);
+      new ReadsAfterWrites("points", SEED).check(client);
     }
   }
 

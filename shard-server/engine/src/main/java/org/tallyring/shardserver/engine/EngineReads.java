@@ -11,8 +11,11 @@ import org.tallyring.proto.internal.v1.SourceReset;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.shardserver.engine.apply.QuotaReader;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.AlertedNamespaces;
@@ -20,6 +23,7 @@ import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.engine.event.NextAlert;
 import org.tallyring.shardserver.engine.event.RuleStates;
+import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
@@ -32,6 +36,7 @@ import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.time.JournalTime;
 import org.tallyring.shardserver.history.Feature;
+import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
@@ -121,6 +126,27 @@ public final class EngineReads {
   public long count(long namespaceUid, String metric, Interval interval, byte[] key, long empty) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? empty : counts.reads().count(interval, key);
+  }
+
+  /**
+   * The state of a key's valid quota, at the given time or else at the later one of the journal.
+   *
+   * @param width the metric's base resolution
+   */
+  public RowCount quota(
+      long namespaceUid,
+      String metric,
+      BucketWidth width,
+      Quota quota,
+      byte[] key,
+      long nowMillis) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return QuotaReader.read(
+        state.metric(namespaceUid, metric),
+        width,
+        namespace == null ? KeyTable.NO_SLOT : namespace.keys().slotOf(key),
+        quota,
+        Math.max(nowMillis, state.time.millis()));
   }
 
   /** The count of a key in each bucket of an interval, oldest first. */

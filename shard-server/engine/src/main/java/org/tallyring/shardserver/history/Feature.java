@@ -52,7 +52,10 @@ public enum Feature {
   /** Recovered batches restore source positions, and a restore completes a finished undo. */
   RECOVERED_BATCHES(8),
   /** An increment ends no incident with the windows of an outage that is not yet journaled. */
-  PENDING_OUTAGES(8);
+  PENDING_OUTAGES(8),
+
+  /** Quotas between two dates. */
+  DATED_QUOTAS(9);
 
   private final int format;
 

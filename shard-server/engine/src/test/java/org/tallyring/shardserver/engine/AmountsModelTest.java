@@ -1,11 +1,13 @@
 package org.tallyring.shardserver.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.ImmutableList;
 import com.google.protobuf.ByteString;
 import java.time.DayOfWeek;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
@@ -29,13 +31,16 @@ import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.QuotaText;
+import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.KeptValue;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.bucket.BucketWalk;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -303,9 +308,15 @@ class AmountsModelTest {
       ByteString session = Batches.session(++order);
       Batches batch = Batches.batch().acceptedAt(now).session(session, 1);
       RowResults.Builder expected = RowResults.newBuilder();
+      Quota last = Quota.getDefaultInstance();
       for (int row = 0; row < 8; row++) {
         Quota.Builder quota = Quota.newBuilder().setMaximum(random.nextInt(25));
-        if (random.nextBoolean()) {
+        if (random.nextInt(4) == 0) {
+          LocalDate today = LocalDate.ofInstant(Instant.ofEpochMilli(now), ZoneOffset.UTC);
+          quota
+              .setStartDate(today.minusDays(random.nextInt(70)).toString())
+              .setEndDate(today.plusDays(1 + random.nextInt(40)).toString());
+        } else if (random.nextBoolean()) {
           quota.setPer(pick(QuotaText.WINDOWS));
         } else {
           quota.setLastMillis(pick(List.of(MINUTE, 90_000L, HOUR, DAY)));
@@ -314,6 +325,7 @@ class AmountsModelTest {
         long delta = 1L + number % 3;
         batch.row("calls", key, delta, 0).eventId("q" + number).quota(quota.build());
         decide(row, key, "q" + number + key, delta, quota.build(), expected);
+        last = quota.build();
       }
       cluster.record(range, batch.accepted());
       assertThat(cluster.owner(range).engine.results(0)).isEqualTo(expected.build());
@@ -321,6 +333,19 @@ class AmountsModelTest {
       assertThat(cluster.owner(range).engine.dryRun().results(session, 1))
           .as("for a retry")
           .isEqualTo(expected.build());
+      RowCount read =
+          cluster
+              .owner(range)
+              .engine
+              .reads()
+              .quota(Batches.UID, "calls", BucketWidth.MINUTE, last, key.getBytes(UTF_8), now);
+      assertThat(List.of(read.getCount(), ProtoTimes.millis(read.getResetTime())))
+          .as("with a delta of 0")
+          .containsExactly(expected.getCounts(7), expected.getResetTimesMillis(7));
+    }
+
+    private static long midnight(String date) {
+      return LocalDate.parse(date).atStartOfDay(ZoneOffset.UTC).toInstant().toEpochMilli();
     }
 
     private void decide(
@@ -342,7 +367,9 @@ class AmountsModelTest {
                         .truncatedTo(ChronoUnit.MINUTES),
                     ChronoUnit.CENTURIES);
           };
-      long start = window.getKey().toInstant().toEpochMilli();
+      boolean dated = !quota.getStartDate().isEmpty();
+      long start =
+          dated ? midnight(quota.getStartDate()) : window.getKey().toInstant().toEpochMilli();
       Predicate<Counted> within =
           each -> each.metric.equals("calls") && each.key.equals(key) && each.time >= start;
       if (usedIds.contains(id)) {
@@ -359,7 +386,10 @@ class AmountsModelTest {
               .mapToLong(each -> each.time / MINUTE * MINUTE + MINUTE + quota.getLastMillis())
               .min()
               .orElse(0);
-      long endOfWindow = window.getKey().plus(1, window.getValue()).toInstant().toEpochMilli();
+      long endOfWindow =
+          dated
+              ? midnight(quota.getEndDate())
+              : window.getKey().plus(1, window.getValue()).toInstant().toEpochMilli();
       if (expected.getRejectedRowsList().contains(row)) {
         long room = quota.getMaximum() - delta;
         long passesAt =

@@ -20,6 +20,7 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NodeStatus;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -193,11 +194,32 @@ public final class ShardMeters {
       case OUTCOME_DUPLICATE -> duplicate.increment(increments);
       case OUTCOME_IN_DOUBT -> inDoubt.increment(increments);
       default -> {
-        counter(REJECTED, "Increments in rejected batches", Tags.of("reason", reason(response)))
-            .increment(increments);
+        // The valid rows of a batch are sent again.
+        response.getInvalidRowReasonsList().forEach(reason -> rejected(reason, 1));
+        if (response.getInvalidRowReasonsCount() == 0) {
+          rejected(reason(response), increments);
+        }
         limits.refused(batch.namespace(), increments, response);
       }
     }
+  }
+
+  /**
+   * Counts increments that are rejected. Those that reach a range are counted by {@link #counting}.
+   */
+  public void rejected(ErrorReason reason, long increments) {
+    rejected(tag(reason), increments);
+  }
+
+  private void rejected(String reason, long increments) {
+    if (increments > 0) {
+      counter(REJECTED, "Rejected increments", Tags.of("reason", reason))
+          .increment((double) increments);
+    }
+  }
+
+  private static String tag(ErrorReason reason) {
+    return reason.name().replace("ERROR_REASON_", "");
   }
 
   /**
@@ -207,7 +229,7 @@ public final class ShardMeters {
   private static String reason(RecordStreamResponse response) {
     return BatchResponses.isAfterMove(response)
         ? "RANGE_MOVED"
-        : Errors.reasonOf(response.getError()).name().substring("ERROR_REASON_".length());
+        : tag(Errors.reasonOf(response.getError()));
   }
 
   /** The totals from which a status client derives the write rate and latency. */
@@ -222,7 +244,7 @@ public final class ShardMeters {
                     .sum());
   }
 
-  /** The increments of rejected batches, by reason. */
+  /** The rejected increments, by reason. */
   public Map<String, Long> rejections() {
     Map<String, Long> byReason = new TreeMap<>();
     for (Counter counter : registry.find(REJECTED).tags(shard).counters()) {

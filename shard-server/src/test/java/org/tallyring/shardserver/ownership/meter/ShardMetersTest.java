@@ -86,7 +86,7 @@ final class ShardMetersTest {
     assertThat(counter("tallyring.in.doubt.increments")).isEqualTo(5);
     // Just after a takeover, a batch may overtake a retry.
     assertThat(refused("RANGE_MOVED")).isEqualTo(2);
-    assertThat(refused("BAD_DELTA")).isEqualTo(4);
+    assertThat(refused("BAD_DELTA")).isEqualTo(1);
     assertThat(refused("RANGE_IN_HANDOFF")).isEqualTo(1);
     assertThat(counter("tallyring.lost.ranges")).isEqualTo(1);
   }

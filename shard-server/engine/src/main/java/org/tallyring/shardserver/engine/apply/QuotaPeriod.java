@@ -3,7 +3,9 @@ package org.tallyring.shardserver.engine.apply;
 import com.google.common.math.LongMath;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.recording.QuotaDates;
 import org.tallyring.proto.recording.QuotaResults;
+import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
@@ -17,7 +19,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Reads what keys have used of a quota's window or span, at one time.
+ * Reads what keys have used of a quota's window, dates or span, at one time.
  *
  * <p>The usage of a span is the highest sum from any of its points to its end. So a refund cancels
  * earlier charges, but makes no room for later ones once those have left the span. In a calendar
@@ -36,25 +38,54 @@ final class QuotaPeriod {
 
   private final long startMillis;
 
-  /** The calendar window, or the base buckets that the span overlaps. */
+  /** The calendar window or days, or the base buckets that the span overlaps. */
   private final Interval period;
+
+  /** See {@link #endMillis}. */
+  private final long endMillis;
 
   /** Null without a horizon, and for a span beyond it. */
   private final @Nullable HitLog hits;
 
-  QuotaPeriod(MetricCounts metric, Window per, long spanMillis, long nowMillis, boolean strict) {
+  QuotaPeriod(MetricCounts metric, Quota limit, long nowMillis, boolean strict) {
     this.metric = metric;
     this.width = metric.bucketWidth();
-    this.spanMillis = spanMillis;
+    this.spanMillis = limit.getLastMillis();
     this.nowMillis = nowMillis;
     this.strict = strict;
-    period = spanMillis > 0 ? untilNow(BASE, nowMillis - spanMillis + 1) : window(per);
+    period =
+        spanMillis > 0
+            ? untilNow(BASE, nowMillis - spanMillis + 1)
+            : window(limit, width, nowMillis);
+    endMillis = endMillis(limit, width, nowMillis);
     startMillis = spanMillis > 0 ? nowMillis - spanMillis + 1 : period.startMillis();
     HitLog log = metric.retainedHits();
     hits = log != null && spanMillis <= log.horizonMillis() ? log : metric.log();
   }
 
-  private Interval window(Window per) {
+  /** When a window or a period between dates resets; 0 for all time and for a span. */
+  static long endMillis(Quota limit, BucketWidth width, long nowMillis) {
+    if (QuotaDates.areIn(limit)) {
+      return Math.max(nowMillis + 1, QuotaDates.of(limit).endMillis(width.calendar()));
+    }
+    return limit.getLastMillis() > 0 || limit.getPer() == Window.WINDOW_ALL
+        ? 0
+        : window(limit, width, nowMillis).endMillis();
+  }
+
+  private static Interval window(Quota limit, BucketWidth width, long nowMillis) {
+    if (QuotaDates.areIn(limit)) {
+      // With today, or a caller whose clock differs at the reset would add to no period that it
+      // reads.
+      QuotaDates dates = QuotaDates.of(limit);
+      long today = width.start(WindowLevel.DAY, nowMillis);
+      return new Interval(
+          WindowLevel.DAY,
+          width,
+          Math.min(today, dates.startMillis(width.calendar())),
+          Math.max(width.end(WindowLevel.DAY, today), dates.endMillis(width.calendar())));
+    }
+    Window per = limit.getPer();
     if (per == Window.WINDOW_WEEK) {
       return CalendarPeriod.WEEK.containing(nowMillis, width.calendar());
     }
@@ -110,7 +141,7 @@ final class QuotaPeriod {
   /** When a key's usage next falls; 0 if never. */
   long resetMillis(int slot, long usage) {
     if (spanMillis == 0) {
-      return period.level() == WindowLevel.ALL ? 0 : period.endMillis();
+      return endMillis;
     }
     if (usage <= 0) {
       return 0;
@@ -128,9 +159,12 @@ final class QuotaPeriod {
     if (target < 0 || period.level() == WindowLevel.ALL) {
       return QuotaResults.NEVER;
     }
-    return spanMillis == 0
-        ? period.endMillis() - nowMillis
-        : firstStart(slot, target) - startMillis;
+    return spanMillis == 0 ? endMillis - nowMillis : firstStart(slot, target) - startMillis;
+  }
+
+  /** The length of the window or the days. */
+  long lengthMillis() {
+    return period.endMillis() - period.startMillis();
   }
 
   /** The last UTC day on which a quota reads an increment that counts now. */

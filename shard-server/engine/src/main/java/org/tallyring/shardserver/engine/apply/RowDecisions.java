@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.apply;
 import com.google.common.math.LongMath;
 import java.util.HashMap;
 import java.util.Map;
+import org.tallyring.proto.recording.QuotaDates;
 import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.QuotaDecision;
@@ -36,7 +37,7 @@ final class RowDecisions {
   /** The periods of recent quotas. Most rows of a batch share one. */
   private final Map<Limit, QuotaPeriod> periods = new HashMap<>();
 
-  private record Limit(int metricIndex, Window per, long lastMillis) {}
+  private record Limit(int metricIndex, Window per, long lastMillis, String start, String end) {}
 
   /**
    * @param nowMillis the time of the rows that have quotas
@@ -123,12 +124,21 @@ final class RowDecisions {
 
   private QuotaPeriod period(int row, Quota quota) {
     return periods.computeIfAbsent(
-        new Limit(columns.metricIndex(row), quota.getPer(), quota.getLastMillis()),
+        new Limit(
+            columns.metricIndex(row),
+            quota.getPer(),
+            quota.getLastMillis(),
+            quota.getStartDate(),
+            quota.getEndDate()),
         limit -> {
           if (limit.lastMillis > 0 || limit.per == Window.WINDOW_WEEK) {
             metric(row).noteQuotaSpan(Math.max(1, limit.lastMillis));
           }
-          return new QuotaPeriod(metric(row), limit.per, limit.lastMillis, nowMillis, strict);
+          QuotaPeriod period = new QuotaPeriod(metric(row), quota, nowMillis, strict);
+          if (QuotaDates.areIn(quota)) {
+            metric(row).noteQuotaDates(period.lengthMillis());
+          }
+          return period;
         });
   }
 

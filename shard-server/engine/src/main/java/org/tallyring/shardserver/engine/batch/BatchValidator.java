@@ -149,7 +149,7 @@ public final class BatchValidator {
               ? unknownMetric(row, columns.metric(index))
               : keyViolation(columns, start, row, violations);
       if (violation == null && metric != null) {
-        violation = AmountRules.violation(columns, row, metric, namespace);
+        violation = AmountRules.violation(columns, row, metric, namespace, nowMillis);
       }
       if (violation == null && metric != null) {
         violation = BlindRules.violation(columns, row, metric);

@@ -254,7 +254,11 @@ public final class Head {
     long span = longestRuleSpan(namespace, metric);
     long quotaSpan = metric.quotaSpanMillis();
     ToLongFunction<WindowLevel> ofQuotas =
-        level -> closed - (quotaSpan > 0 && level == WindowLevel.DAY ? WEEK_MILLIS : quotaSpan);
+        level ->
+            closed
+                - Math.max(
+                    quotaSpan > 0 && level == WindowLevel.DAY ? WEEK_MILLIS : quotaSpan,
+                    level.compareTo(WindowLevel.DAY) >= 0 ? metric.quotaDatesMillis() : 0);
     if (span == 0) {
       return ofQuotas;
     }

@@ -73,6 +73,7 @@ final class StrategyReader implements Strategy.Restore {
     }
     metric.writer().noteDecrementsUntil(state.getDecrementsUntilMillis());
     metric.noteQuotaSpan(state.getQuotaSpanMillis());
+    metric.noteQuotaDates(state.getQuotaDatesMillis());
     namespace.metricTable().restoreLabelCutoff(metric);
   }
 

@@ -50,6 +50,7 @@ final class StrategyWriter {
                         .setHasGaps(metric.hasGaps())
                         .setDecrementsUntilMillis(metric.writer().decrementsUntilMillis())
                         .setQuotaSpanMillis(metric.quotaSpanMillis())
+                        .setQuotaDatesMillis(metric.quotaDatesMillis())
                         .setPruned(metric.writer().prunedBesideLog())
                         .setTotalSinceMillis(metric.since().totalMillis())
                         .setSinceMillis(metric.since().windowsMillis())

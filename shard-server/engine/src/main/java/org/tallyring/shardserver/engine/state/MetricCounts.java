@@ -70,6 +70,9 @@ public final class MetricCounts {
   /** See {@link #quotaSpanMillis}. */
   private long quotaSpanMillis;
 
+  /** See {@link #quotaDatesMillis}. */
+  private long quotaDatesMillis;
+
   /** The metric whose counts by label this object holds; otherwise {@code this}. */
   private MetricCounts primary = this;
 
@@ -172,6 +175,17 @@ public final class MetricCounts {
 
   public void noteQuotaSpan(long millis) {
     quotaSpanMillis = Math.max(quotaSpanMillis, millis);
+  }
+
+  /**
+   * The longest period between dates that a quota has read, whose days and months stay on the heap.
+   */
+  public long quotaDatesMillis() {
+    return quotaDatesMillis;
+  }
+
+  public void noteQuotaDates(long millis) {
+    quotaDatesMillis = Math.max(quotaDatesMillis, millis);
   }
 
   /** Logs increments from now on, for as long as the result is reachable. */
