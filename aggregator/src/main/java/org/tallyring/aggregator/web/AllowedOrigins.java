@@ -9,12 +9,15 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import com.linecorp.armeria.server.cors.CorsPolicy;
 import com.linecorp.armeria.server.cors.CorsService;
+import com.linecorp.armeria.server.cors.CorsServiceBuilder;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.web.ingest.EventsDocument;
+import org.tallyring.aggregator.web.http.RequestOrigin;
+import org.tallyring.aggregator.web.ingest.EventsResource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -30,8 +33,13 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
 
   private static final Set<HttpMethod> SAFE_METHODS =
       Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
-  private static final String FETCH_SITE = "sec-fetch-site";
-  private static final Duration PREFLIGHT_MAX_AGE = Duration.ofMinutes(10);
+  private static final List<HttpMethod> METHODS =
+      List.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.PUT, HttpMethod.PATCH, HttpMethod.DELETE);
+  private static final List<CharSequence> EXPOSED =
+      List.of(HttpHeaderNames.ETAG, HttpHeaderNames.RETRY_AFTER, EventsResource.CLUSTER_HEADER);
+  private static final List<String> BEACON_ROUTES =
+      List.of("/v1/namespaces/{namespace}/events", "/v1/track", "/v1/batch");
+  private static final long PREFLIGHT_MAX_AGE_SECONDS = Duration.ofMinutes(10).toSeconds();
 
   private final Set<String> allowed;
 
@@ -48,24 +56,23 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
   static void guard(ServerBuilder server, Set<String> allowed) {
     server.decorator(service -> new AllowedOrigins(service, allowed));
     if (!allowed.isEmpty()) {
-      server.decorator(
+      // A beacon always includes credentials. No cookie authorizes a request from these origins.
+      CorsServiceBuilder cors =
           CorsService.builder(allowed)
-              .allowRequestMethods(
-                  HttpMethod.GET,
-                  HttpMethod.POST,
-                  HttpMethod.PUT,
-                  HttpMethod.PATCH,
-                  HttpMethod.DELETE)
-              .allowRequestHeaders(
-                  // The session cookie is not sent with cross-site requests.
-                  HttpHeaderNames.AUTHORIZATION,
-                  HttpHeaderNames.CONTENT_TYPE,
-                  HttpHeaderNames.IF_NONE_MATCH,
-                  TopKStreamResource.LAST_EVENT_ID,
-                  EventsDocument.REQUEST_ID_HEADER)
-              .exposeHeaders(HttpHeaderNames.ETAG, HttpHeaderNames.RETRY_AFTER)
-              .maxAge(PREFLIGHT_MAX_AGE)
-              .newDecorator());
+              .allowCredentials()
+              .allowRequestMethods(METHODS)
+              .allowAllRequestHeaders(true)
+              .exposeHeaders(EXPOSED)
+              .maxAge(PREFLIGHT_MAX_AGE_SECONDS);
+      BEACON_ROUTES.forEach(cors::route);
+      cors.addPolicy(
+          CorsPolicy.builder(allowed)
+              .allowRequestMethods(METHODS)
+              .allowAllRequestHeaders(true)
+              .exposeHeaders(EXPOSED)
+              .maxAge(PREFLIGHT_MAX_AGE_SECONDS)
+              .build());
+      server.decorator(cors.newDecorator());
     }
   }
 
@@ -83,19 +90,7 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
   }
 
   private boolean isForbiddenOrigin(RequestHeaders headers) {
-    String origin = headers.get(HttpHeaderNames.ORIGIN, "");
-    if (allowed.contains(origin)) {
-      return false;
-    }
-    String site = headers.get(FETCH_SITE, "");
-    // "none" marks a user-initiated request, such as a typed URL or a bookmark.
-    return site.isEmpty()
-        ? !origin.isEmpty() && !isSameOrigin(origin, headers.authority())
-        : !(site.equals("same-origin") || site.equals("none"));
-  }
-
-  private static boolean isSameOrigin(String origin, @Nullable String authority) {
-    int host = origin.indexOf("://");
-    return host >= 0 && origin.substring(host + 3).equalsIgnoreCase(authority);
+    return !allowed.contains(headers.get(HttpHeaderNames.ORIGIN, ""))
+        && RequestOrigin.isForeign(headers);
   }
 }

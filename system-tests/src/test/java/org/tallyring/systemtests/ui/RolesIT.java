@@ -4,10 +4,14 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.assertj.core.api.Assertions;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +32,11 @@ final class RolesIT {
   @RegisterExtension static final Tab tab = new Tab();
   @RegisterExtension static final Processes processes = new Processes();
 
+  /** Serves the page of another origin. */
+  private static HttpServer shop;
+
+  private static String shopOrigin;
+
   private static String origin;
   private static String reader;
   private static String site;
@@ -36,6 +45,16 @@ final class RolesIT {
 
   @BeforeAll
   static void start() throws IOException {
+    shop = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    shop.createContext(
+        "/",
+        exchange -> {
+          exchange.getResponseHeaders().set("content-type", "text/html");
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    shop.start();
+    shopOrigin = "http://127.0.0.1:" + shop.getAddress().getPort();
     Path data = processes.directory().resolve("data");
     int port = Ports.base(0, 1, 20);
     origin = "https://127.0.0.1:" + port;
@@ -49,6 +68,7 @@ final class RolesIT {
                 "--shards=1",
                 "--ranges=4",
                 "--data=" + data,
+                "--sites=" + shopOrigin,
                 "--port=" + port))
         .awaitOutput("tallyring is ready", Duration.ofSeconds(60));
     SecurityDirectory security = new SecurityDirectory(data.resolve("security"));
@@ -64,6 +84,11 @@ final class RolesIT {
     client.flush();
   }
 
+  @AfterAll
+  static void stop() {
+    shop.stop(0);
+  }
+
   private static TallyringClient client(int port, SecurityDirectory security, String token) {
     return TallyringClient.builder()
         .servers("127.0.0.1:" + port)
@@ -75,6 +100,31 @@ final class RolesIT {
   private static void signIn(String token) {
     tab.field("Token").fill(token);
     tab.field("Token").press("Enter");
+  }
+
+  @Test
+  void anAllowedOriginRecordsBeaconsAndTracedRequests() {
+    tab.page().navigate(shopOrigin);
+
+    Object statuses =
+        tab.page()
+            .evaluate(
+                """
+      async ([server, token]) => {
+        const track = { writeKey: `default:${token}`, event: "clicks", properties: { product_id: "beacon" } };
+        navigator.sendBeacon(`${server}/v1/track`, new Blob([JSON.stringify(track)], { type: "application/json" }));
+        const post = async (key, options) => (await fetch(`${server}/v1/namespaces/default/events`,
+          { method: "POST", body: JSON.stringify({ key, metric: "clicks" }), ...options })).status;
+        const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+        return [
+          await post("traced", { headers: { authorization: `Bearer ${token}`, traceparent } }),
+          await post("anonymous", { credentials: "include" }),
+        ];
+      }""",
+                List.of(origin, site));
+
+    Assertions.assertThat(statuses).isEqualTo(List.of(200, 401));
+    await().until(() -> client.count("clicks", "beacon") == 1);
   }
 
   @Test

@@ -120,7 +120,8 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
       // A route that names its namespace also takes the token alone as the user name.
       return "Bearer " + (basic.token() == null ? basic.namespace() : basic.token());
     }
-    if (authorization != null) {
+    // SameSite lets a browser send the cookie from another port or subdomain.
+    if (authorization != null || RequestOrigin.isForeign(headers)) {
       return authorization;
     }
     for (Cookie cookie : headers.cookies()) {

@@ -7,6 +7,7 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
@@ -27,18 +28,24 @@ record EventAmounts(String prefix, JsonNode event) {
 
   private static final double EXACT_DOUBLE_LIMIT = 1L << 53;
   static final List<String> QUOTA = List.of("maximum", "per", "last");
+  private static final List<String> LIMIT = List.of("maximum", "per", "last", "start", "end");
 
   void addTo(Increment.Builder increment) {
     JsonNode amounts = field("amounts");
     JsonNode value = field("value");
     JsonNode delta = field("delta");
     if (amounts != null) {
-      exclude("amounts", "metric", "delta", "value", "maximum", "per", "last", "limits");
+      exclude(
+          "amounts", "metric", "delta", "value", "maximum", "per", "last", "start", "end",
+          "limits");
       addAmounts(amounts, increment.setDelta(0));
     } else if (value != null) {
-      exclude("value", "delta", "maximum", "per", "last", "limits");
+      exclude("value", "delta", "maximum", "per", "last", "start", "end", "limits");
       increment.setDelta(0).setValue(Decimals.amount(number("value", value)));
-    } else if (field("limits") != null || QUOTA.stream().anyMatch(name -> field(name) != null)) {
+    } else if (field("limits") != null || LIMIT.stream().anyMatch(name -> field(name) != null)) {
+      Stream.of("per", "last", "limits")
+          .filter(name -> field(name) != null)
+          .forEach(name -> exclude(name, "start", "end"));
       increment.setDelta(0).setLimited(limited());
     } else if (delta != null) {
       Decimals.setDelta(increment, delta(delta));
@@ -87,32 +94,42 @@ record EventAmounts(String prefix, JsonNode event) {
 
   LimitedDelta limited() {
     JsonNode delta = field("delta");
-    return limited(delta == null ? BigDecimal.ONE : delta(delta));
+    return limited(delta == null ? BigDecimal.ONE : number("delta", delta));
   }
 
   LimitedDelta limited(BigDecimal delta) {
     JsonNode limits = field("limits");
     if (limits == null) {
-      return limit().toBuilder().setDelta(Decimals.amount(delta)).build();
+      // Next to another period, start and end are the data of a mapped event.
+      return limit(field("per") == null && field("last") == null).toBuilder()
+          .setDelta(Decimals.amount(delta))
+          .build();
     }
     exclude("limits", "maximum", "per", "last");
     LimitedDelta.Builder limited = LimitedDelta.newBuilder().setDelta(Decimals.amount(delta));
     if (!limits.isArray()
         || limits.isEmpty()
         || limits.size() > QuotaText.MAX_LIMITS
-        || !Iterables.all(limits, limit -> Iterators.all(limit.fieldNames(), QUOTA::contains))) {
+        || !Iterables.all(limits, limit -> Iterators.all(limit.fieldNames(), LIMIT::contains))) {
       String problem = limits + " (expected: an array of " + QuotaText.LIMITS_RULE + ")";
       throw EventsDocument.bad(ErrorReason.ERROR_REASON_BAD_QUOTA, prefix + "limits", problem);
     }
     for (int i = 0; i < limits.size(); i++) {
-      limited.addLimits(new EventAmounts(prefix + "limits[" + i + "].", limits.get(i)).limit());
+      limited.addLimits(
+          new EventAmounts(prefix + "limits[" + i + "].", limits.get(i))
+              .limit(/* readsDates= */ true));
     }
     return limited.build();
   }
 
-  private LimitedDelta limit() {
+  private LimitedDelta limit(boolean readsDates) {
     try {
-      return QuotaText.parse(text("maximum"), text("per"), text("last"));
+      return QuotaText.parse(
+          text("maximum"),
+          text("per"),
+          text("last"),
+          readsDates ? text("start") : null,
+          readsDates ? text("end") : null);
     } catch (IllegalArgumentException invalid) {
       String message = prefix + invalid.getMessage();
       throw Errors.invalid(

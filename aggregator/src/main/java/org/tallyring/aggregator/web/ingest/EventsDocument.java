@@ -1,9 +1,12 @@
 package org.tallyring.aggregator.web.ingest;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import com.linecorp.armeria.common.RequestHeaders;
 import io.grpc.StatusRuntimeException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
@@ -38,10 +41,16 @@ import org.tallyring.topology.name.NameRules;
 public final class EventsDocument {
 
   /** The header with the request's idempotency key: a new random UUID for each request. */
-  public static final String REQUEST_ID_HEADER = "tallyring-request-id";
+  static final String REQUEST_ID_HEADER = "tallyring-request-id";
+
+  /** The usual header for the same purpose, with any string. A request id takes precedence. */
+  static final String IDEMPOTENCY_KEY_HEADER = "idempotency-key";
+
+  private static final int MAX_IDEMPOTENCY_KEY_BYTES = 255;
+  private static final int REQUEST_ID_BYTES = 16;
 
   private static final String FIELDS =
-      "key, metric, delta, value, amounts, time, user, event_id, labels, maximum, per, last, limits, sample_weight";
+      "key, metric, delta, value, amounts, time, user, event_id, labels, maximum, per, last, start, end, limits, sample_weight";
 
   /** The fields of an event, for error messages. */
   static final String FORM = "{" + FIELDS + "}";
@@ -79,13 +88,11 @@ public final class EventsDocument {
   /**
    * Builds a request whose response reports each row.
    *
-   * @param requestId the idempotency key from the header; null if absent
    * @throws StatusRuntimeException INVALID_ARGUMENT for an invalid namespace or request id
    */
-  static RecordRequest.Builder request(
-      String namespace, @Nullable String requestId, SentEvents sent) {
+  static RecordRequest.Builder request(String namespace, RequestHeaders headers, SentEvents sent) {
     RecordRequest.Builder request = emptyRequest(namespace).addAllIncrements(sent.increments());
-    String id = requestId;
+    String id = headers.get(REQUEST_ID_HEADER);
     JsonNode inDocument = sent.requestId();
     if (inDocument != null) {
       if (id != null || !inDocument.isTextual()) {
@@ -100,9 +107,28 @@ public final class EventsDocument {
       id = inDocument.textValue();
     }
     if (id != null) {
-      request.setRequestId(uuid(id));
+      return request.setRequestId(uuid(id));
     }
-    return request;
+    return request.setRequestId(requestIdOf(headers.get(IDEMPOTENCY_KEY_HEADER, "")));
+  }
+
+  /** Ranges store the result, so it must not change between releases. An empty key is none. */
+  private static ByteString requestIdOf(String header) {
+    boolean quoted = header.length() >= 2 && header.startsWith("\"") && header.endsWith("\"");
+    String key = quoted ? header.substring(1, header.length() - 1) : header;
+    // A header has one character per byte.
+    if (key.length() > MAX_IDEMPOTENCY_KEY_BYTES) {
+      throw bad(
+          ErrorReason.ERROR_REASON_BAD_SESSION,
+          "Idempotency-Key",
+          key.length() + " bytes (expected: at most " + MAX_IDEMPOTENCY_KEY_BYTES + ")");
+    }
+    return key.isEmpty()
+        ? ByteString.EMPTY
+        : ByteString.copyFrom(
+            Hashing.sha256().hashString(key, StandardCharsets.UTF_8).asBytes(),
+            0,
+            REQUEST_ID_BYTES);
   }
 
   private static RecordRequest.Builder emptyRequest(String namespace) {
@@ -142,6 +168,8 @@ public final class EventsDocument {
             "maximum",
             "per",
             "last",
+            "start",
+            "end",
             "limits",
             "sample_weight" -> {}
         default -> {

@@ -51,7 +51,9 @@ public final class EventsResource {
               Stream.of("partial", "age_ms", "sequence", "returning", "numbers"))
           .toList();
 
-  private static final String CLUSTER_HEADER = "tallyring-cluster-id";
+  /** Names the cluster in a response, and in a retry. */
+  public static final String CLUSTER_HEADER = "tallyring-cluster-id";
+
   private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
 
   private final Cluster cluster;
@@ -101,7 +103,7 @@ public final class EventsResource {
           ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
           : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
     } catch (StatusRuntimeException rejection) {
-      return RecordedEvents.nothing(context, rejection);
+      return unsent(context, rejection);
     }
   }
 
@@ -126,7 +128,7 @@ public final class EventsResource {
       RestAuthorizer.require(context, Role.INGEST, key.namespace());
       return recordMapped(context, fields, key.namespace(), body, /* allSegment= */ true);
     } catch (StatusRuntimeException rejection) {
-      return RecordedEvents.nothing(context, rejection);
+      return unsent(context, rejection);
     }
   }
 
@@ -176,7 +178,7 @@ public final class EventsResource {
             namespace,
             metrics -> new ForeignEvents(parameters, metrics).read(body, allSegment))
         .thenApply(sent -> record(context, parameters, namespace, sent, segment))
-        .exceptionally(failure -> RecordedEvents.nothing(context, Errors.unwrap(failure)))
+        .exceptionally(failure -> unsent(context, Errors.unwrap(failure)))
         .thenCompose(Function.identity());
   }
 
@@ -228,7 +230,7 @@ public final class EventsResource {
     // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
     boolean fromSdk = segment && requestId == null && !partial;
     RecordRequest request =
-        EventsDocument.request(namespace, requestId, sent)
+        EventsDocument.request(namespace, context.request().headers(), sent)
             .setClusterId(context.request().headers().get(CLUSTER_HEADER, ""))
             .setPartial(partial || fromSdk)
             .setReturnCounts(returning != null)
@@ -238,6 +240,9 @@ public final class EventsResource {
             .build();
     Duration timeout = timeout(context);
     OrderHeaders.add(context, request, namespaces);
+    if (sent.malformed().size() == sent.increments().size()) {
+      sent.malformed().values().forEach(error -> meterUnsent(Errors.reasonOf(error)));
+    }
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
         .send(() -> send(context, request, timeout))
@@ -245,6 +250,22 @@ public final class EventsResource {
         // A direct call completes on a range's loop, which must not format responses.
         .thenComposeAsync(reply::of, context.eventLoop().withoutContext())
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
+  }
+
+  /** Rejects a request whose events were not all read, so that it counts as one rejection. */
+  private CompletableFuture<HttpResponse> unsent(
+      ServiceRequestContext context, Throwable rejection) {
+    meterUnsent(Errors.reasonOf(Errors.toProto(rejection)));
+    return RecordedEvents.nothing(context, rejection);
+  }
+
+  /** Adds to the shards' meter, which misses what no shard receives. */
+  private void meterUnsent(ErrorReason reason) {
+    Counter.builder("tallyring.refused.increments")
+        .description("Rejected increments")
+        .tags("shard", "aggregator", "reason", reason.name().replace("ERROR_REASON_", ""))
+        .register(registry)
+        .increment();
   }
 
   /** The parts that have not reached the journal are dropped when the sender disconnects. */

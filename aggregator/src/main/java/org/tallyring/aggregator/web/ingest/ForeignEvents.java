@@ -13,6 +13,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -187,11 +188,17 @@ final class ForeignEvents {
       return path.equals("none") ? null : event.at("/" + path.replace('.', '/'));
     }
     boolean hasQuota =
-        (isLimit(event) || isLimit(event.path("limits").path(0)))
+        (isLimit(event)
+                || isLimit(event.path("limits").path(0))
+                || hasDates(event.path("limits").path(0)))
             && !columns.changes()
             && columns.numbers().stream()
                 .noneMatch(column -> EventAmounts.QUOTA.contains(column.text()));
     return hasQuota ? event : null;
+  }
+
+  private static boolean hasDates(JsonNode limit) {
+    return Stream.of("maximum", "start", "end").allMatch(limit::hasNonNull);
   }
 
   private static boolean isLimit(JsonNode object) {

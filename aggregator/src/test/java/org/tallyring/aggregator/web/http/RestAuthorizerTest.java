@@ -3,6 +3,8 @@ package org.tallyring.aggregator.web.http;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.annotation.Get;
@@ -300,5 +302,26 @@ final class RestAuthorizerTest {
     public String misspelled() {
       return "";
     }
+  }
+
+  @Test
+  void theCookieAuthorizesNothingFromAnotherOrigin() {
+    RequestHeaders page =
+        RequestHeaders.builder(HttpMethod.POST, "/")
+            .authority("tally.shop.example")
+            .add("cookie", RestAuthorizer.COOKIE + "=secret")
+            .build();
+
+    assertThat(
+            RestAuthorizer.credential(
+                page.toBuilder().add("sec-fetch-site", "same-origin").build()))
+        .isEqualTo("Bearer secret");
+    assertThat(
+            RestAuthorizer.credential(page.toBuilder().add("sec-fetch-site", "same-site").build()))
+        .isNull();
+    assertThat(
+            RestAuthorizer.credential(
+                page.toBuilder().add("origin", "https://shop.example").build()))
+        .isNull();
   }
 }
