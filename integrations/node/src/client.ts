@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { type Batch, type Entry, MAX_SPAN } from "./batch.js";
+import { clock } from "./clock.js";
 import { Decider } from "./decider.js";
 import type { MetricOptions, NamespaceOptions } from "./definitions.js";
 import { closedError, invalid, TallyringError } from "./error.js";
@@ -116,9 +116,9 @@ export class Client {
     let remaining = timeout;
     const earlier = this.#recorder.earlier({ ...fields, metric, key });
     if (earlier.size > 0) {
-      const start = performance.now();
+      const start = clock.now();
       await this.#awaitEarlier(earlier, { signal, timeout });
-      remaining = Math.max(0, timeout - Math.floor(performance.now() - start));
+      remaining = Math.max(0, timeout - Math.floor(clock.now() - start));
     }
     await this.#decider.decide(entry, remaining, signal);
     return entry.returned as Count;
@@ -328,7 +328,7 @@ export class Client {
         }
         this.#retries -= shed ? 1 : 0;
         lastError = error;
-        await sleep(Math.max(retryAfter, backoff(failures)), undefined, { signal: cancellation.signal });
+        await clock.sleep(Math.max(retryAfter, backoff(failures)), undefined, { signal: cancellation.signal });
       }
       throw closedError();
     };

@@ -1,3 +1,4 @@
+import { clock } from "./clock.js";
 import { describe, type TallyringError } from "./error.js";
 import { type ExitHook, setExitHook } from "./exit.js";
 import type { Increment } from "./increment.js";
@@ -47,7 +48,7 @@ export class FailureReporter implements ExitHook {
       }
     }
     this.#suppressed.clear();
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     this.#timer = undefined;
     setExitHook(this, false);
   }
@@ -65,9 +66,11 @@ export class FailureReporter implements ExitHook {
         `tallyring: increment of ${describe(metric)} for ${describe(key)} ${kind}: ${error.message}${suffix}`,
       );
     }
-    this.#timer ??= setTimeout(() => {
-      this.summarize();
-    }, LOG_INTERVAL).unref();
+    this.#timer ??= clock
+      .setTimeout(() => {
+        this.summarize();
+      }, LOG_INTERVAL)
+      .unref();
     setExitHook(this, true);
   }
 }

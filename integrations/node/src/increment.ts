@@ -1,3 +1,4 @@
+import { types } from "node:util";
 import { invalid } from "./error.js";
 
 /** An amount in major units. Use a bigint or a string for more digits than a number holds. */
@@ -101,7 +102,7 @@ function amountsField(amounts: unknown): unknown {
 }
 
 function timeField(time: unknown): unknown {
-  if (time === undefined || typeof time === "string" || Number.isFinite(time instanceof Date ? time.getTime() : time)) {
+  if (time === undefined || typeof time === "string" || Number.isFinite(types.isDate(time) ? time.getTime() : time)) {
     return time;
   }
   throw invalid("BAD_EVENT_TIME", "time", time, "a valid Date, ISO-8601, or milliseconds since 1970");

@@ -3,15 +3,7 @@ import type { Query } from "./queries.js";
 
 /** The GET routes of a metric. */
 export type Route =
-  | "top-k"
-  | "ranking"
-  | "counts"
-  | "ranks"
-  | "series"
-  | "total"
-  | "trending"
-  | "anomalies"
-  | "cohorts";
+  "top-k" | "ranking" | "counts" | "ranks" | "series" | "total" | "trending" | "anomalies" | "cohorts";
 
 type Scalar = string | number | boolean;
 type Parameters = Record<string, Scalar | Scalar[] | undefined>;

@@ -5,13 +5,17 @@ import type { Count } from "./queries.js";
 /** The largest integer of an HTTP structured field. */
 const MAX_HEADER_INTEGER = 999_999_999_999_999;
 
-/** A limit on a key's count, in major units. It needs one of `per` and `last`. */
+/** A limit on a key's count, in major units. It needs `per`, `last`, or `start` and `end`. */
 export interface Limit {
   maximum: Amount;
   /** A calendar window in the namespace's time zone. */
   per?: "minute" | "hour" | "day" | "week" | "month" | "all" | undefined;
   /** A sliding span, such as "60s". */
   last?: string | undefined;
+  /** The first day of a period that includes today, such as "2026-12-17", in the namespace's time zone. */
+  start?: string | undefined;
+  /** The day on which that period resets. */
+  end?: string | undefined;
 }
 
 export interface Quota extends Limit {
@@ -57,13 +61,18 @@ export interface Usage {
 
 /** Returns the fields of an event. One limit has the form that 0.4.0 accepts. */
 export function encodeQuota(single: Partial<Limit>, limits: readonly Limit[] | undefined): object {
-  const fields = (limits ?? [single]).map(({ maximum, per, last }) => ({
+  const fields = (limits ?? [single]).map(({ maximum, per, last, start, end }) => ({
     maximum: amountField("maximum", maximum),
     per,
     last,
+    start,
+    end,
   }));
-  if (fields[0]?.maximum === undefined || (limits && (single.maximum ?? single.per ?? single.last) !== undefined)) {
-    throw new TallyringError("BAD_QUOTA", "pass either a maximum with per or last, or limits");
+  if (
+    fields[0]?.maximum === undefined ||
+    (limits && (single.maximum ?? single.per ?? single.last ?? single.start ?? single.end) !== undefined)
+  ) {
+    throw new TallyringError("BAD_QUOTA", "pass either a maximum with its period, or limits");
   }
   return fields.length === 1 ? fields[0] : { limits: fields };
 }

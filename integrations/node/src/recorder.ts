@@ -1,4 +1,5 @@
 import { Batch, type Entry, MAX_SPAN } from "./batch.js";
+import { clock } from "./clock.js";
 import { describe, TallyringError } from "./error.js";
 import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
 import type { FailureReporter } from "./failure-reporter.js";
@@ -82,7 +83,7 @@ export class Recorder implements ExitHook {
 
   /** Buffers an increment. The caller has checked that the buffer is not full. */
   add(entry: Entry, timeout = Infinity): Batch {
-    const now = performance.now();
+    const now = clock.now();
     let batch = this.#newest;
     if (batch === undefined || batch.isSealed(now)) {
       batch = this.#newest = new Batch(now, now + this.#settings.linger);
@@ -171,7 +172,7 @@ export class Recorder implements ExitHook {
 
   beforeExit(): void {
     if (!this.#exitFlushFailed) {
-      this.#exitTimer ??= setTimeout(() => {
+      this.#exitTimer ??= clock.setTimeout(() => {
         this.#exitTimer = undefined;
         this.#exitFlushFailed = true;
         this.abandon("the exit timeout passed");
@@ -194,8 +195,8 @@ export class Recorder implements ExitHook {
   #wake(time: number): void {
     if (time < this.#wakeAt) {
       this.#wakeAt = time;
-      clearTimeout(this.#timer);
-      const delay = Math.max(0, Math.ceil(time - performance.now()));
+      clock.clearTimeout(this.#timer);
+      const delay = Math.max(0, Math.ceil(time - clock.now()));
       const dispatch = (): void => {
         this.#wakeAt = Infinity;
         try {
@@ -207,9 +208,9 @@ export class Recorder implements ExitHook {
       };
       // A timer waits for at least 1 ms.
       if (delay === 0 && this.#settings.decides) {
-        setImmediate(dispatch);
+        clock.setImmediate(dispatch);
       } else {
-        this.#timer = setTimeout(dispatch, delay).unref();
+        this.#timer = clock.setTimeout(dispatch, delay).unref();
       }
     }
   }
@@ -222,7 +223,7 @@ export class Recorder implements ExitHook {
     let earlierBatches = 0;
     let barrier = false;
     for (const batch of [...this.#batches]) {
-      const now = performance.now();
+      const now = clock.now();
       if (now >= batch.created + deadline) {
         this.#fail(batch, "DEADLINE", `the deadline of ${deadline} ms passed`);
         continue;
@@ -296,7 +297,7 @@ export class Recorder implements ExitHook {
     const { applied = 0, duplicate = 0 } = attempt.document;
     if (batch.gaugeOrigin !== undefined && applied + duplicate > 0) {
       // Any attempt may have counted a duplicate, and the first had the lowest age.
-      this.#valuesUntil = Math.max(this.#valuesUntil, performance.now() - (duplicate > 0 ? firstAge : age));
+      this.#valuesUntil = Math.max(this.#valuesUntil, clock.now() - (duplicate > 0 ? firstAge : age));
     }
     this.#scheduleRetry(batch, attempt);
     batch.update(attempt);
@@ -307,7 +308,7 @@ export class Recorder implements ExitHook {
   }
 
   #scheduleRetry(batch: Batch, { status, document, error, retryable, retryAfter }: Attempt): void {
-    const now = performance.now();
+    const now = clock.now();
     this.#lastError = retryable ? error : undefined;
     if (document.limit === "load") {
       this.shedAt = now;
@@ -375,11 +376,11 @@ export class Recorder implements ExitHook {
       if (batches.delete(batch) && batches.size === 0) {
         this.#flushes.delete(done);
         // Runs after the continuations of the awaited increments.
-        setImmediate(done);
+        clock.setImmediate(done);
       }
     }
     if (this.#batches.size === 0) {
-      clearTimeout(this.#exitTimer);
+      clock.clearTimeout(this.#exitTimer);
       this.#exitTimer = undefined;
       setExitHook(this, false);
     }

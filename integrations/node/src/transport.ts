@@ -4,6 +4,7 @@ import http from "node:http";
 import https from "node:https";
 import type { LookupFunction } from "node:net";
 import { createSecureContext } from "node:tls";
+import { clock } from "./clock.js";
 import { invalid, TallyringError } from "./error.js";
 import type { ClientOptions } from "./options.js";
 
@@ -130,7 +131,7 @@ export class Transport {
   /** The server that has just been left. No other is, so a retry gets its full timeout. */
   #stalled(): URL | undefined {
     const stall = this.#lastStall;
-    return stall && performance.now() - stall.time < ATTEMPT_TIMEOUT ? stall.server : undefined;
+    return stall && clock.now() - stall.time < ATTEMPT_TIMEOUT ? stall.server : undefined;
   }
 
   /** Moves to a healthier server, if this one is silent or cut off from shards. */
@@ -147,7 +148,7 @@ export class Transport {
       for (const [index, other] of this.#servers.entries()) {
         if (other !== server && (await probe(other)) > own) {
           this.#current = index;
-          this.#lastStall = { server, time: performance.now() };
+          this.#lastStall = { server, time: clock.now() };
           return true;
         }
       }
@@ -157,13 +158,15 @@ export class Transport {
 
   /** Ends a request if its server stalls. Concurrent requests share the probes. */
   #monitor(server: URL, request: http.ClientRequest): void {
-    const timer = setInterval(() => {
-      const probe = this.#probes.get(server) ?? this.#leave(server).finally(() => this.#probes.delete(server));
-      this.#probes.set(server, probe);
-      void probe.then((left) => left && request.destroy(new Error("the server has stalled")));
-    }, PROBE_AFTER).unref();
+    const timer = clock
+      .setInterval(() => {
+        const probe = this.#probes.get(server) ?? this.#leave(server).finally(() => this.#probes.delete(server));
+        this.#probes.set(server, probe);
+        void probe.then((left) => left && request.destroy(new Error("the server has stalled")));
+      }, PROBE_AFTER)
+      .unref();
     request.once("close", () => {
-      clearInterval(timer);
+      clock.clearInterval(timer);
     });
   }
 
@@ -197,7 +200,7 @@ export class Transport {
       let sent = false;
       let address: string | undefined;
       const fail = (cause: NodeJS.ErrnoException): void => {
-        clearTimeout(timer);
+        clock.clearTimeout(timer);
         if (address !== undefined) {
           this.#failed.set(server, address);
         }
@@ -206,12 +209,12 @@ export class Transport {
         resolve({ ...unavailable(`no response from ${server.host}: ${problem}`, sent, cause), cluster: known });
       };
       const failAfter = (delay: number): NodeJS.Timeout =>
-        setTimeout(() => request.destroy(new Error(`timeout after ${delay} ms`)), delay).unref();
+        clock.setTimeout(() => request.destroy(new Error(`timeout after ${delay} ms`)), delay).unref();
       let timer = failAfter(CONNECT_TIMEOUT);
       const connected = (): void => {
         sent = true;
         onSent?.();
-        clearTimeout(timer);
+        clock.clearTimeout(timer);
         timer = failAfter(ATTEMPT_TIMEOUT);
       };
       request.on("socket", (socket) => {
@@ -231,7 +234,7 @@ export class Transport {
         response.on("data", (chunk: string) => (text += chunk));
         response.on("error", fail);
         response.on("end", () => {
-          clearTimeout(timer);
+          clock.clearTimeout(timer);
           try {
             this.#noteCluster(server, response.headers["tallyring-cluster-id"]?.toString());
             resolve({ ...interpret(server, response, text, proofOf(path, requestId)), cluster: this.#cluster });

@@ -1,3 +1,4 @@
+import { clock } from "./clock.js";
 import type { TallyringError } from "./error.js";
 import { type CallOptions, inRange, MAX_TIMER } from "./options.js";
 
@@ -24,7 +25,7 @@ export async function wait<T>(
         cancel();
         reject(error);
       };
-      timer = setTimeout(() => {
+      timer = clock.setTimeout(() => {
         stop(timeoutError());
       }, timeout);
       onAbort = () => {
@@ -33,7 +34,7 @@ export async function wait<T>(
       signal?.addEventListener("abort", onAbort);
     });
   } finally {
-    clearTimeout(timer);
+    clock.clearTimeout(timer);
     signal?.removeEventListener("abort", onAbort);
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { clock as clientClock } from "../dist/clock.js";
 import { accept, connect, disconnect, fakeServer, hang, keysOf, respond } from "./fake-server.mjs";
 
 const quotas = [{ count: "10", remaining: "0", reset: "2026-12-01T00:00:00Z" }];
@@ -167,6 +168,8 @@ test("fails open or closed without a decision", async (t) => {
   const server = await fakeServer(t, [hang]);
   const { client } = connect(t, server);
   t.mock.timers.enable({ apis: ["setTimeout"] });
+  t.mock.method(clientClock, "setTimeout", setTimeout);
+  t.mock.method(clientClock, "clearTimeout", clearTimeout);
   for (const failOpen of [true, false]) {
     const call = client.tryAcquire("m", "a", { maximum: 1, last: "60s", failOpen, timeout: 20 });
     await server.nextRequest();
@@ -175,6 +178,34 @@ test("fails open or closed without a decision", async (t) => {
     assert.deepEqual([allowed, failure.reason, failure.inDoubt], [failOpen, "DEADLINE", true]);
   }
   assert.deepEqual([client.failedOpen, client.failedClosed], [1, 1]);
+});
+
+test("calls fail at once until a probe gets a response", { timeout: 20_000 }, async (t) => {
+  const log = t.mock.method(console, "error", () => undefined);
+  let reply = respond(503, {});
+  const server = await fakeServer(t, [(request) => reply(request)]);
+  const { client } = connect(t, server);
+  for (let i = 0; i < 3; i++) {
+    await client.tryAcquire("m", "a", { ...daily, timeout: 20 });
+  }
+  const { allowed, failure } = await client.tryAcquire("m", "b", { ...daily, timeout: 1e9, failOpen: true });
+  assert.deepEqual([allowed, failure.inDoubt, log.mock.callCount()], [true, false, 1]);
+  reply = respond(200, { applied: 1, duplicate: 0, quotas });
+  while ((await client.tryAcquire("m", "b", daily)).failure) {
+    await new Promise(setImmediate);
+  }
+  assert.equal(server.requests.at(-2).body.delta, "0");
+});
+
+test("the client works under fake timers, and after them", { timeout: 20_000 }, async (t) => {
+  const { client } = connect(t, await fakeServer(t, [respond(200, { applied: 1, duplicate: 0, quotas })]));
+  t.mock.timers.enable();
+  t.mock.method(performance, "now", () => 0);
+  client.record("m", "a");
+  assert.equal((await client.tryAcquire("m", "a", daily)).allowed, true);
+  await client.flush();
+  t.mock.timers.reset();
+  assert.equal(await client.recordAsync("m", "a"), "applied");
 });
 
 test("a full server and a closed client fail open, with a rate-limited log", async (t) => {

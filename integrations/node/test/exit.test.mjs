@@ -64,7 +64,12 @@ describe("process exit", { concurrency: true }, () => {
   });
 
   test("awaited calls keep the process alive through retries", async (t) => {
-    const server = await fakeServer(t, [respond(503, {}), accept, respond(503, {}), respond(200, { count: "1", ...complete })]);
+    const server = await fakeServer(t, [
+      respond(503, {}),
+      accept,
+      respond(503, {}),
+      respond(200, { count: "1", ...complete }),
+    ]);
     const program = 'console.log(await client.recordAsync("clicks", "a"), (await client.count("clicks", "a")).count);';
     assert.equal((await run(server, "exitTimeout: 0", program)).stdout, "applied 1\n");
   });

@@ -10,7 +10,9 @@ for (const name of Object.keys(process.env).filter((name) => name.startsWith("TA
 
 /** The fields by which a client recognizes the result of a query. */
 export const complete = { ranges_total: 8, ranges_included: 8 };
-export const accept = (request) => ({ body: Array.isArray(request.body) ? { applied: request.body.length } : complete });
+export const accept = (request) => ({
+  body: Array.isArray(request.body) ? { applied: request.body.length } : complete,
+});
 export const hang = () => undefined;
 export const disconnect = (request) => void request.socket.destroy();
 export const respond = (status, body, headers) => () => ({ status, body, headers });

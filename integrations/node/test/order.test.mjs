@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { clock as clientClock } from "../dist/clock.js";
 import { accept, connect, fakeServer, respond } from "./fake-server.mjs";
 
 /** Gives each even delta a time. */
@@ -14,7 +15,7 @@ async function send(t, increments, responders = [accept], options = {}) {
   const server = await fakeServer(t, responders);
   const { client, failures } = connect(t, server, options);
   const now = performance.now();
-  const clock = t.mock.method(performance, "now", () => now);
+  const clock = t.mock.method(clientClock, "now", () => now);
   record(client, increments);
   clock.mock.restore();
   await client.flush();
@@ -58,7 +59,7 @@ test("later requests keep the time of a batch with a gauge", async (t) => {
   const server = await fakeServer(t);
   const { client } = connect(t, server);
   const start = Math.floor(performance.now());
-  t.mock.method(performance, "now", () => start + 1_000 * server.requests.length);
+  t.mock.method(clientClock, "now", () => start + 1_000 * server.requests.length);
   client.record("level", "tank", { value: 1 });
   record(client, of("stock", "a", 9, -2, -3, -4));
   await client.flush();

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "tallyring";
+import { clock as clientClock } from "../dist/clock.js";
 import { accept, connect, disconnect, fakeServer, hang, keysOf, respond, stoppedServer } from "./fake-server.mjs";
 
 const row = (index, outcome, reason) => ({ index, outcome, reason });
@@ -167,7 +168,7 @@ test("a final error fails the batch, and keeps an earlier doubt", async (t) => {
 
 test("a batch is limited in time, increments and size", async (t) => {
   let now = performance.now();
-  const clock = t.mock.method(performance, "now", () => now);
+  const clock = t.mock.method(clientClock, "now", () => now);
   const server = await fakeServer(t);
   const { client } = connect(t, server);
   client.record("clicks", "early");

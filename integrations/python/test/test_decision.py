@@ -2,7 +2,7 @@
 
 import asyncio
 import threading
-from datetime import datetime, timezone
+from datetime import date, datetime, timezone
 from decimal import Decimal
 from unittest import mock
 
@@ -164,14 +164,39 @@ class DecisionTest(ClientTestCase):
 
     def test_fails_open_or_closed_without_a_decision(self):
         client = self.client(self.closed_port())
-        for fail_open in True, False:
-            with self.assertLogs("tallyring"):
-                result = client.try_acquire(
-                    "m", "a", 1, per="day", timeout=0.05, fail_open=fail_open
-                )
+        with self.assertLogs("tallyring") as logs:
+            results = {
+                each: client.try_acquire("m", "a", 1, per="day", timeout=0.05, fail_open=each)
+                for each in (True, False)
+            }
+        self.assertEqual(len(logs.output), 1)
+        for fail_open, result in results.items():
             self.assertEqual((bool(result), result.failure.reason), (fail_open, "DEADLINE"))
             self.assertEqual((result.failure.in_doubt, result.headers), (False, {}))
         self.assertEqual((client.failed_open, client.failed_closed), (1, 1))
+
+    def test_calls_fail_at_once_until_a_probe_gets_a_response(self):
+        self.server.default = (503, {})
+        client = self.client()
+        with self.assertLogs("tallyring") as logs:
+            for _ in range(3):
+                client.try_acquire("m", "a", 1, per="day", timeout=0.05)
+            skipped = client.try_acquire("m", "b", 1, per="day", timeout=1000, fail_open=True)
+        self.assertEqual((bool(skipped), skipped.failure.in_doubt), (True, False))
+        self.assertEqual(len(logs.output), 1)
+        [probe] = [each for each in threading.enumerate() if each.name == "tallyring-probe"]
+        self.server.default = applied(quotas=QUOTAS)
+        probe.join(TIMEOUT)
+        self.assertEqual(self.server.requests[-1].body[0]["delta"], 0)
+        self.assertIsNone(client.try_acquire("m", "c", 1, per="day", timeout=TIMEOUT).failure)
+
+    def test_dates_are_sent_only_if_they_are_given(self):
+        self.server.default = applied(quotas=QUOTAS)
+        billing = Limit(5, start=date(2026, 12, 17), end="2027-01-17")
+        self.client().try_acquire("m", "a", limits=[billing, Limit(1, "day")], timeout=TIMEOUT)
+        dated, daily = self.server.requests[0].body[0]["limits"]
+        self.assertEqual((dated["start"], dated["end"]), ("2026-12-17", "2027-01-17"))
+        self.assertNotIn("start", daily)
 
     def test_a_full_server_and_a_closed_client_fail_open_but_a_proxy_error_raises(self):
         self.server.script += (

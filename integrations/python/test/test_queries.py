@@ -131,7 +131,9 @@ class QueryTest(ClientTestCase):
         for keys in {"mal": 1}, [None], [["mal"]], b"mal", object():
             self.assertRaises(TypeError, client.top_k, "m", except_=keys)
             self.assertRaises(TypeError, client.query, except_=keys)
-        self.assertEqual([each.parameters for each in self.server.requests], [{"except": "mal"}] * 3)
+        self.assertEqual(
+            [each.parameters for each in self.server.requests], [{"except": "mal"}] * 3
+        )
 
     def test_json_of_a_proxy_is_no_result(self):
         self.server.script += [(200, {"status": "maintenance"})]

@@ -92,7 +92,7 @@ class UwsgiTest(ClientTestCase):
         self.assertEqual(len(set(self.server.sockets)), 5)
 
     def test_no_thread_runs_during_the_fork(self):
-        self.server.default = 200, {"applied": 1, "duplicate": 0, "counts": [1]}
+        self.server.default = 200, {"applied": 1, "duplicate": 0, "counts": [1], "ranges_total": 8}
         calls = "record", "try_record", "record_async", "record_and_count", "count"
         startup = "\n".join(f"client.{call}('clicks', 'lamp')" for call in calls)
         self.start("--master --enable-threads", startup)

@@ -11,8 +11,8 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from contextvars import ContextVar
 from functools import partial
-from time import monotonic
 
+from ._clock import monotonic
 from ._model import Increment, Outcome, TallyringError
 
 FailureHandler = Callable[[Increment, TallyringError], object]

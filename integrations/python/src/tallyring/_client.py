@@ -8,15 +8,15 @@ import sys
 import weakref
 from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import Future
-from datetime import datetime
+from datetime import date, datetime
 from decimal import Decimal
-from time import monotonic
 from typing import Any, NamedTuple, cast
 from uuid import UUID
 
 from . import _uwsgi
 from ._batch import MAX_SPAN
 from ._callbacks import FailureHandler, OutcomeFuture, waker
+from ._clock import monotonic
 from ._decider import Decider
 from ._model import Increment, Outcome, TallyringError
 from ._queries import TIMEOUT, Number, Queries, Result
@@ -209,6 +209,8 @@ class Client(Queries[Result, dict[str, Any]]):
         *,
         per: Period | None = None,
         last: str | None = None,
+        start: date | str | None = None,
+        end: date | str | None = None,
         limits: Sequence[Limit] = (),
         timeout: float = 1.0,
         fail_open: bool = False,
@@ -216,18 +218,21 @@ class Client(Queries[Result, dict[str, Any]]):
     ) -> QuotaResult:
         """Counts an increment only if the key stays within `maximum`, `per` window or `last` span.
 
-        Several `limits` replace those three arguments, and pass together or not at all.
+        The period can also run from the day `start` until the day `end`, on which it resets.
+        Several `limits` replace those arguments, and pass together or not at all. With `delta=0`,
+        the call only reads the quota.
         The result is true if it counted. Without a decision within `timeout`, the result has a
         `failure` and is `fail_open`. An invalid call, such as one with an unknown metric, raises a
         `TallyringError`. `fields` are the other arguments of `record`.
         """
         increment = Increment(metric, key, **fields)
-        quota = encode_quota(maximum, per, last, limits)
+        quota = encode_quota(maximum, per, last, start, end, limits)
         decider = self._runtime.decider
         try:
+            decider.check_breaker(increment, quota)
             return decider.result(metric, *decider.decide(increment, quota, timeout))
         except TallyringError as failure:
-            return decider.fall_back(increment, failure, fail_open)
+            return decider.fall_back(increment, quota, failure, fail_open)
 
     def flush(self, timeout: float | None = None) -> bool:
         """Waits until all earlier increments have an outcome, and their callbacks have run.
@@ -352,6 +357,8 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
         *,
         per: Period | None = None,
         last: str | None = None,
+        start: date | str | None = None,
+        end: date | str | None = None,
         limits: Sequence[Limit] = (),
         timeout: float = 1.0,
         fail_open: bool = False,
@@ -359,12 +366,13 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
     ) -> QuotaResult:
         """See `Client.try_acquire`."""
         increment = Increment(metric, key, **fields)
-        quota = encode_quota(maximum, per, last, limits)
+        quota = encode_quota(maximum, per, last, start, end, limits)
         decider = self._client._runtime.decider
         try:
+            decider.check_breaker(increment, quota)
             return decider.result(metric, *await decider.decide_async(increment, quota, timeout))
         except TallyringError as failure:
-            return decider.fall_back(increment, failure, fail_open)
+            return decider.fall_back(increment, quota, failure, fail_open)
 
     async def flush(self, timeout: float | None = None) -> bool:
         """See `Client.flush`."""

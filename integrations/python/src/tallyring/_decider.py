@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Callable
 from concurrent import futures
-from time import monotonic
+from functools import partial
 from typing import Any
 
 from ._batch import MAX_SPAN, Batch, Decision
+from ._breaker import CircuitBreaker
 from ._callbacks import log, waker
+from ._clock import monotonic
 from ._model import Increment, TallyringError, encode_increment
 from ._quota import QuotaResult, decode_quota
 from ._recorder import Recorder, Settings
@@ -19,6 +22,8 @@ from ._transport import Transport
 _PIPELINE = 2
 # No quota fails open for this long after the server has shed one. It exceeds the retry delay.
 _FLOOD_SECONDS = 3.0
+_PROBE_SECONDS = 1.0
+_SKIPPED = "not sent, because earlier calls have timed out and no server has responded since"
 # The reasons for which a valid call gets no decision.
 _OUTAGES = (
     "DEADLINE",
@@ -44,6 +49,17 @@ class Decider(Recorder):
         super().__init__(settings, transport)
         self.failed = {True: 0, False: 0}  # By `fail_open`.
         self._warned: set[str | None] = set()
+        self._breaker = CircuitBreaker()
+
+    def check_breaker(self, increment: Increment, quota: bytes) -> None:
+        """Raises the failure of a quota check during an outage."""
+        if self._breaker.rejects(self._probe(increment, quota)):
+            encode_increment(increment)  # An invalid call must not fail open.
+            raise TallyringError("DEADLINE", _SKIPPED)
+
+    def _probe(self, increment: Increment, quota: bytes) -> Callable[[], object]:
+        read = Increment(increment.metric, increment.key, 0)
+        return partial(self.decide, read, quota, _PROBE_SECONDS)
 
     def decide(self, increment: Increment, quota: bytes, timeout: float) -> tuple[bool, Any]:
         batch, index, decision = self._submit(increment, quota, timeout)
@@ -69,20 +85,28 @@ class Decider(Recorder):
         return decision.result()
 
     def result(self, metric: str, allowed: bool, quota: dict[str, Any]) -> QuotaResult:
+        self._breaker.decided()
         if "warning" in quota and metric not in self._warned:
             self._warned.add(metric)
             log.warning("quota of metric %r: %s", metric, quota["warning"])
         return decode_quota(allowed, quota)
 
-    def fall_back(self, increment: Increment, error: TallyringError, allowed: bool) -> QuotaResult:
+    def fall_back(
+        self, increment: Increment, quota: bytes, error: TallyringError, allowed: bool
+    ) -> QuotaResult:
         """Fails open or closed, or raises an error that the application must correct."""
         if not error.in_doubt and error.reason not in _OUTAGES:
             raise error
         # A flood must not switch off the limiter that is there to stop it.
-        allowed = allowed and monotonic() - self._shed_at > _FLOOD_SECONDS
+        shed = monotonic() - self._shed_at <= _FLOOD_SECONDS
+        allowed = allowed and not shed
         with self._lock:
             self.failed[bool(allowed)] += 1
-        self.reporter.log(increment, error, outcome=f"failed {'open' if allowed else 'closed'}")
+        outage = error.reason == "DEADLINE" and not shed
+        if error.message != _SKIPPED and (
+            not outage or self._breaker.timed_out(self._probe(increment, quota))
+        ):
+            self.reporter.log(increment, error, outcome=f"failed {'open' if allowed else 'closed'}")
         return QuotaResult(allowed, failure=error)
 
     def _submit(

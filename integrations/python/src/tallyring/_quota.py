@@ -7,7 +7,7 @@ import math
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import date, datetime
 from typing import Any, Literal, NamedTuple
 
 from ._model import TallyringError
@@ -19,11 +19,16 @@ _encode = json.JSONEncoder(allow_nan=False, default=str, separators=(",", ":")).
 
 
 class Limit(NamedTuple):
-    """A maximum in major units, `per` calendar window or for the `last` span, such as "60s"."""
+    """A maximum in major units, `per` calendar window, for the `last` span, or between two days.
+
+    A span is a string such as "60s". The quota resets at the start of the day `end`.
+    """
 
     maximum: Number
     per: Period | None = None
     last: str | None = None
+    start: date | str | None = None
+    end: date | str | None = None
 
 
 @dataclass(frozen=True)
@@ -60,12 +65,21 @@ class QuotaResult:
 
 
 def encode_quota(
-    maximum: Number | None, per: Period | None, last: str | None, limits: Sequence[Limit]
+    maximum: Number | None,
+    per: Period | None,
+    last: str | None,
+    start: date | str | None,
+    end: date | str | None,
+    limits: Sequence[Limit],
 ) -> bytes:
     """Encodes the fields of an event. One limit has the form that 0.4.0 accepts."""
-    fields = [each._asdict() for each in limits] or [{"maximum": maximum, "per": per, "last": last}]
-    if fields[0]["maximum"] is None or (limits and (maximum is not None or per or last)):
-        raise TallyringError("BAD_QUOTA", "pass either a maximum with per or last, or limits")
+    single = {"maximum": maximum, "per": per, "last": last, "start": start, "end": end}
+    fields = [each._asdict() for each in limits] or [single]
+    if fields[0]["maximum"] is None or (limits and (maximum is not None or any(single.values()))):
+        raise TallyringError("BAD_QUOTA", "pass either a maximum with its period, or limits")
+    for limit in fields:
+        if limit["start"] is None and limit["end"] is None:  # Servers before 0.9.0 reject them.
+            del limit["start"], limit["end"]
     return _encode(fields[0] if len(fields) == 1 else {"limits": fields})[1:-1].encode()
 
 

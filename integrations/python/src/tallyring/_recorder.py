@@ -9,12 +9,12 @@ import sys
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
-from time import monotonic
 from typing import Any, NamedTuple
 
-from . import _uwsgi
+from . import _rq, _uwsgi
 from ._batch import MAX_SPAN, Batch, RequestIds
 from ._callbacks import CallbackQueue, FailureHandler, OutcomeFuture, Reporter, log, log_bug
+from ._clock import monotonic
 from ._model import Increment, TallyringError, encode_increment, subtracted_metrics
 from ._transport import Response, Transport, backoff
 
@@ -75,6 +75,7 @@ class Recorder:
         self._values_until = float("-inf")
         self._is_gauge: dict[str | None, bool] = {}
         self._last_error: TallyringError | None = None
+        self._awaited_in_jobs = 0
         self._started = False
         self._closed = False
 
@@ -100,7 +101,21 @@ class Recorder:
             self._fail(increment, future, error.with_traceback(None))
         if self.settings.single_call:
             self._stop_threads(self.settings.deadline + _MIN_CALLBACK_GRACE)
+        elif future is None and self._awaited_in_jobs < _rq.AWAITED_INCREMENTS and _rq.is_job():
+            self._await_in_job()
         return True
+
+    def _await_in_job(self) -> None:
+        """Flushes, until that takes too long. Then it says that the job must flush."""
+        self._awaited_in_jobs += 1
+        if not self.flush(monotonic() + self.settings.exit_timeout):
+            self._awaited_in_jobs = _rq.AWAITED_INCREMENTS
+            log.error("an increment is unacknowledged, and is lost if this RQ job ends now")
+        elif self._awaited_in_jobs == _rq.AWAITED_INCREMENTS:
+            log.warning(
+                "further increments are buffered. Call flush() at the end of this RQ job,"
+                " because its process exits without one"
+            )
 
     def put(
         self, increment: Increment, future: OutcomeFuture | None, called: float, max_block: float

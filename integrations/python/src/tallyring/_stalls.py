@@ -7,9 +7,9 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterator
-from time import monotonic
 
 from ._callbacks import log_bug
+from ._clock import monotonic
 
 _PROBE_AFTER = 0.5
 

@@ -18,11 +18,11 @@ from decimal import Decimal
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from pathlib import Path
-from time import monotonic
 from typing import Any, NamedTuple, Union
 from urllib.parse import quote, urlsplit
 
 from ._callbacks import log
+from ._clock import monotonic
 from ._model import TallyringError
 from ._stalls import StallDetector
 
