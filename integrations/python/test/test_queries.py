@@ -8,6 +8,7 @@ from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 from decimal import Decimal
+from enum import Enum
 from unittest import mock
 
 from fake_server import COMPLETE, LOSE_RESPONSE, STAY_SILENT, TIMEOUT, TOTAL, ClientTestCase
@@ -154,6 +155,11 @@ class QueryTest(ClientTestCase):
                 ("/v1/namespaces/shop/query", {"metric": "views", "key": ["a", "b"]}),
             ],
         )
+
+    def test_a_member_of_an_enum_stands_for_its_value(self):
+        player = Enum("Player", {"MAL": "mal"}, type=str)
+        self.client().query(metric="m", except_=[player.MAL])
+        self.assertEqual(self.server.requests[0].body["except"], ["mal"])
 
     def test_retries_and_returns_exact_numbers(self):
         document = '{"count":92233720368547758.07,"total":9223372036854775807,"ranges_total":8}'

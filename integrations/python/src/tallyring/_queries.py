@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import date
 from decimal import Decimal
+from enum import Enum
 from typing import Any, Generic, TypedDict, TypeVar, Union, cast
 from urllib.parse import quote, urlencode
 from uuid import UUID
@@ -228,6 +229,8 @@ def _normalized(parameters: dict[str, Parameter]) -> dict[str, Parameter]:
 
 def _scalar(name: str, value: object) -> Parameter:
     """Rejects a value whose text would select something else."""
+    if isinstance(value, Enum):
+        return _scalar(name, value.value)
     if isinstance(value, (str, int, float, Decimal)):
         return value
     if isinstance(value, (date, UUID)):

@@ -89,7 +89,12 @@ final class ReplayRowsTest {
 
     assertThat(result.events()).containsExactly("b 1", "c 1");
     assertThat(result.times()).containsExactly("2024-04-30T22:00:00Z", "2024-05-01T22:00:00Z");
-    assertThat(result.notes()).containsExactly("--start skipped 1 row", "--end skipped 1 row");
+    assertThat(result.notes())
+        .containsExactly("--start skipped 1 row", "--end skipped 1 row", "--at dated 1 row");
+    assertThat(
+            preview("{\"k\":\"a\"}\n{\"k\":\"b\",\"t\":null}\n", "--key k --time t --at 2024-05-02")
+                .times())
+        .containsExactly("2024-05-02T00:00:00Z", "2024-05-02T00:00:00Z");
     assertThat(preview(rows, "--key k --end 2024-05-03").notes().get(0))
         .contains("name its column with --time");
   }
@@ -122,6 +127,15 @@ final class ReplayRowsTest {
       String text, String options, String advice) throws IOException {
     assertThat(preview(text.replace('~', '\n') + "\n", options).notes())
         .anyMatch(note -> note.contains(advice));
+  }
+
+  @Test
+  void anOrdinaryFileIsNotTakenForTheOutputOfADatabase() throws IOException {
+    String options = "--no-header --key 1 --delta 2";
+    assertThat(preview("\"lamp\",2,\"red\",3\n", options).events()).containsExactly("lamp 2");
+    assertThat(preview("x = 1,5\ny = 2,7\n", options).events()).hasSize(2);
+    assertThat(preview("\"a\",\"1\",\"b\",\"2\"\n", options + " --format csv").events())
+        .containsExactly("a 1");
   }
 
   @Test

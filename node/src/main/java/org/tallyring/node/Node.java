@@ -17,10 +17,12 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.node.PeerProbe.Peer;
+import org.tallyring.node.zookeeper.EmptyDirectory;
 import org.tallyring.node.zookeeper.ZooKeeperSettings;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.journal.bookie.MissingDataException;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.server.ShardServer;
 
@@ -74,7 +76,9 @@ public final class Node implements AutoCloseable {
     log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
     PeerProbe probe = servers.closeOnStop(new PeerProbe());
     servers.addCheck(probe::health);
+    EmptyDirectory voterData = null;
     if (voter.isPresent()) {
+      voterData = servers.closeOnStop(new EmptyDirectory(voter.get().dataDir()));
       CompletableFuture<Void> quorum = servers.startZooKeeper(voter.get());
       probe.watch(quorum, () -> electionPorts(voter.get()));
       awaitUnlessFailed(quorum::isDone);
@@ -87,7 +91,14 @@ public final class Node implements AutoCloseable {
     servers.closeOnStop(this::awaitStoppingBookies);
     StartRetry retry =
         new StartRetry(storage::staysConnected, () -> awaitUnlessFailed(storage::isConnected));
-    retry.run(() -> servers.startBookie(bookie));
+    try {
+      retry.run(() -> servers.startBookie(bookie));
+    } catch (IllegalStateException failed) {
+      if (voterData != null && failed.getCause() instanceof MissingDataException) {
+        voterData.noteUnmounted();
+      }
+      throw failed;
+    }
     await(storage::allBookiesRun, START_GRACE);
     Coordination coordination = retry.run(() -> servers.connect(shardSettings.coordination()));
     BookKeeperJournals journals =

@@ -107,8 +107,10 @@ final class NodeFailuresIT {
   }
 
   @Test
-  void aVoterWithoutItsVolumeDoesNotElectALaggingOne() {
+  void aVoterWithoutItsVolumeDoesNotElectALaggingOne() throws IOException {
     cluster.role("node-3").kill9();
+    // With such files, it would not be empty at its next start without the volume.
+    assertThat(new MachineDisk(cluster, "bookie-3").failUnmounted()).isEmpty();
     write();
     killAll();
     new MachineDisk(cluster, "bookie-2").startUnmountedWith("node-3");

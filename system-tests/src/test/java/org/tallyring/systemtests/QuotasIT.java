@@ -167,7 +167,7 @@ final class QuotasIT {
           [{'maximum':1,'per':'all'},{'maximum':-1,'per':'day'}] | BAD_QUOTA
           [{'maximum':1,'per':'all'},{'maximum':1,'last':'7d'}] | BAD_QUOTA
           [{'maximum':1,'per':'all'}],'maximum':1               | BAD_PARAMETER
-          [{'maximum':1,'per':'all'}],'delta':0                 | BAD_DELTA
+          [{'maximum':1,'per':'all'}],'delta':-1                | BAD_DELTA
           """)
   void badLimitsRejectOnlyTheirEvent(String limits, String reason) {
     JsonNode result =

@@ -82,7 +82,11 @@ final class DescriptionTest {
       String in = described.path("in").textValue();
       if (in.equals("header")) {
         assertThat(name)
-            .isIn("tallyring-request-id", "tallyring-cluster-id", "tallyring-timeout-ms");
+            .isIn(
+                "tallyring-request-id",
+                "tallyring-cluster-id",
+                "tallyring-timeout-ms",
+                "Idempotency-Key");
       } else if (in.equals("path")) {
         assertThat(path).contains("{" + name + "}");
       } else if (name.equals("key")
@@ -107,7 +111,7 @@ final class DescriptionTest {
       return;
     }
     List<String> names = new ArrayList<>();
-    (schema.has("oneOf") ? resolve(schema.path("oneOf").path(0)) : schema)
+    (schema.has("items") ? resolve(schema.path("items")) : schema)
         .path("properties")
         .fieldNames()
         .forEachRemaining(names::add);

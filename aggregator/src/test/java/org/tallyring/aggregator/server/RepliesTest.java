@@ -173,7 +173,7 @@ final class RepliesTest {
                     "access-control-request-method",
                     "POST",
                     "access-control-request-headers",
-                    "content-type"));
+                    "content-type,authorization"));
     assertThat(options.headers().firstValue("access-control-allow-origin"))
         .hasValue(ALLOWED_ORIGIN);
     assertThat(options.headers().firstValue("access-control-allow-methods").orElse(""))

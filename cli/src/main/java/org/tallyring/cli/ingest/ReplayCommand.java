@@ -198,6 +198,11 @@ public final class ReplayCommand implements Callable<Integer> {
       replay.check(inputs);
       totals = previewResult == null ? target.replay(replay) : previewResult.of(replay);
     }
+    if (source != null && plan.columns().rows().times().selects() && totals.duplicate() > 0) {
+      note(
+          "rows before the last one that source %s has counted are duplicates, even if its earlier --start or --end skipped them. To import another period, use another --source"
+              .formatted(source));
+    }
     return report(previewResult, totals, rejections);
   }
 

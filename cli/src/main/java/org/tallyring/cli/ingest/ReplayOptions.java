@@ -143,9 +143,19 @@ final class ReplayOptions {
     if (format != null && !format.isLog()) {
       rejectForFormat(logFormat == null ? null : "--log-format");
     }
+    ColumnRef time = mapping.time();
+    // With --at, a JSON object may lack its time, as a row may have an empty cell.
+    boolean timeIsOptional =
+        rowOptions.times().at() != null && time != null && time.fallback() == null;
     return new ReplayPlan(
         format,
-        mapping.with(rowOptions),
+        mapping
+            .spelled(
+                column ->
+                    timeIsOptional && column.equals(time)
+                        ? new ColumnRef(column.option(), column.text(), "")
+                        : column)
+            .with(rowOptions),
         delimiter(),
         !noHeader,
         timeFormat,

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 
 /**
@@ -22,18 +23,21 @@ final class DatabaseOutput {
       "export it with `redis-cli --raw zrange KEY 0 -1 withscores | paste - -`, and add --no-header --quote none --key 1 --delta 2";
 
   private static final String SCORE = "-?\\d[\\d.e+-]*+";
-  private static final String REDIS_PAIR = "\"(?:[^\"\\\\]++|\\\\.)*+\",\"?" + SCORE + "\"?";
+  private static final String MEMBER = "\"(?:[^\"\\\\]++|\\\\.)*+\"";
+  private static final String REDIS_PAIR = MEMBER + ",\"" + SCORE + "\"";
 
-  /** Two members, one with an escape, or the first in JSON. */
+  /** Two members, one with an escaped byte, or the first in JSON. */
   private static final Pattern REDIS_CSV =
       Pattern.compile(
           REDIS_PAIR
               + ","
               + REDIS_PAIR
-              + "|(?=.*\\\\)"
+              + "|(?=.*\\\\x)"
               + REDIS_PAIR
               + "$|\\[\\["
-              + REDIS_PAIR
+              + MEMBER
+              + ","
+              + SCORE
               + "]");
 
   private static final Pattern REDIS_SCORE = Pattern.compile("(?: *\\d+\\) )?\"?" + SCORE + "\"?");
@@ -65,7 +69,8 @@ final class DatabaseOutput {
     boolean isLayout =
         LAYOUT.matcher(lines.get(0)).matches()
             && (!lines.get(0).contains(" = ")
-                || lines.stream().allMatch(line -> line.contains(" = ")));
+                || (columns.given().stream().noneMatch(ColumnRef::isNumber)
+                    && lines.stream().allMatch(line -> line.contains(" = "))));
     return columns.given().size() > 1
             && (isLayout || (lines.size() > 1 && SPACED_RULE.matcher(lines.get(1)).matches()))
         ? "it is laid out for reading, as a database's client prints it; " + EXPORTS

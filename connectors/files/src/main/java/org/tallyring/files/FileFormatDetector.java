@@ -196,8 +196,8 @@ final class FileFormatDetector {
   private FileForm delimited(ReplayFormat format, List<String> lines, Charset charset)
       throws IOException {
     String problem = DatabaseOutput.problem(lines, plan.columns());
-    if (problem != null) {
-      throw ConnectorException.invalid(file + ": " + problem);
+    if (problem != null && plan.format() == null && plan.delimiter() == null) {
+      throw ConnectorException.invalid(file + ": " + problem + ". --format csv reads it as it is");
     }
     Character given = plan.delimiter();
     if (plan.format() == null && given == null && SyntaxDetector.isItems(lines)) {

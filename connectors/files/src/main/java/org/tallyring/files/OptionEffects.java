@@ -30,7 +30,7 @@ final class OptionEffects {
   private boolean anyRow;
   private boolean droppedQuery;
   private boolean usedZone;
-  private boolean anyUntimed;
+  private long untimed;
 
   /**
    * Creates the tracker for one import.
@@ -123,11 +123,11 @@ final class OptionEffects {
               + row.where()
               + " has none; name its column with --time");
     }
-    if (times.at() == null && !anyUntimed) {
+    if (times.at() == null && untimed == 0) {
       notes.accept(
           "rows without a time count now, also in today's rankings and quotas, and cannot be undone; to date them, use --time or --at");
     }
-    anyUntimed = true;
+    untimed++;
   }
 
   /** Records that a query string was removed from a key. */
@@ -170,8 +170,11 @@ final class OptionEffects {
       notes.accept("--drop-query has no effect: no key has a query string");
     }
     RowTimes times = plan.columns().rows().times();
-    if (anyRow && times.at() != null && !anyUntimed) {
-      notes.accept("--at has no effect: every row has a time");
+    if (anyRow && times.at() != null && (untimed == 0 || plan.columns().time() != null)) {
+      notes.accept(
+          untimed == 0
+              ? "--at has no effect: no valid row lacks a time"
+              : "--at dated " + rows(untimed));
     }
     if (times.hasLocal() && plan.timeZone() == null && namespaceZone != null && !usedZone) {
       notes.accept(

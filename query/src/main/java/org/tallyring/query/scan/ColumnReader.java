@@ -137,8 +137,9 @@ final class ColumnReader {
     }
     Map<String, GroupColumn> byValue = new HashMap<>();
     for (int group = 0; group < groups.length; group++) {
-      // Counts that cancel each other leave no cell.
-      if (!groups[group].isEmpty() || scan.plan().getZeros()) {
+      // Counts that cancel each other leave no cell. Named keys reach only some ranges and their
+      // values.
+      if (!groups[group].isEmpty() || (scan.plan().getZeros() && scan.plan().getKeysCount() == 0)) {
         byValue.put(route.values().get(group), groups[group]);
       }
     }

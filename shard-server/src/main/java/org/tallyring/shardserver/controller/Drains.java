@@ -14,7 +14,6 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.coordination.FormatSwitch;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.topology.name.NameRules;
 
@@ -23,9 +22,6 @@ import org.tallyring.topology.name.NameRules;
  * assignment, where every controller finds them. Thread-safe.
  */
 public final class Drains {
-
-  /** The storage format of 0.8.0. An earlier shard never leaves the state DRAINING. */
-  private static final int CANCELLING_FORMAT = 8;
 
   private final Coordination coordination;
 
@@ -66,8 +62,7 @@ public final class Drains {
   /**
    * Cancels the drain of a shard. Idempotent. Completes with whether there was one.
    *
-   * <p>Fails with SHARD_NOT_FOUND if the shard is not live, and with UPGRADE_REQUIRED if it would
-   * not become ready again.
+   * <p>Fails with SHARD_NOT_FOUND if the shard is not live.
    */
   public CompletableFuture<Boolean> remove(String shardId) {
     return change(shardId, this::remove);
@@ -76,14 +71,6 @@ public final class Drains {
   private CompletableFuture<Boolean> remove(Member shard, ClusterView view) {
     if (!view.draining().contains(shard.getId())) {
       return CompletableFuture.completedFuture(false);
-    }
-    if (FormatSwitch.readBy(shard) < CANCELLING_FORMAT) {
-      throw Errors.of(
-          Code.FAILED_PRECONDITION,
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "cannot cancel the drain of shard "
-              + shard.getId()
-              + ": it runs a release before 0.8.0. Restart it instead");
     }
     List<Drain> drains = new ArrayList<>(view.assignment().value().getDrainsList());
     drains.removeIf(drain -> drain.getShardId().equals(shard.getId()));

@@ -277,12 +277,15 @@ public final class CountsReader {
     BucketWidth width = NamespaceDirectory.bucketWidth(namespace, metric);
     return (rangeId, engine) -> {
       QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
+      long now = clock.millis();
       for (ByteString key : keys.getOrDefault(rangeId, List.of())) {
         RowCount state =
-            engine
-                .reads()
-                .quota(namespace.getUid(), metric, width, quota, key.toByteArray(), clock.millis());
-        part.addQuotas(state).addCountsBuilder().setKey(key).setCount(state.getCount());
+            engine.reads().quota(namespace.getUid(), metric, width, quota, key.toByteArray(), now);
+        long count =
+            quota.getLastMillis() == 0
+                ? state.getCount()
+                : engine.reads().count(namespace.getUid(), metric, quota, key.toByteArray(), now);
+        part.addQuotas(state).addCountsBuilder().setKey(key).setCount(count);
       }
       part.addRangesBuilder().setRangeId(rangeId);
       return part.build();

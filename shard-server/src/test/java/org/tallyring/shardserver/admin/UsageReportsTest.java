@@ -118,7 +118,7 @@ final class UsageReportsTest {
             Rejections.newBuilder()
                 .setShard(ShardCluster.SECOND)
                 .setReason("NAMESPACE_FULL")
-                .setIncrements(2)
+                .setIncrements(1)
                 .build());
     assertThat(usage("shop").getRejectionsList()).isEmpty();
   }

@@ -691,19 +691,6 @@ final class ControllerTest {
   }
 
   @Test
-  void theDrainOfAnOlderShardCannotBeCancelled() {
-    List<Process> shards = threeShardsServing(8);
-    drain(shards.get(0), "shard-2");
-
-    CompletableFuture<Boolean> cancelled = new Drains(shards.get(0).coordination).remove("shard-2");
-    time.runAll();
-
-    assertThat(cancelled.handle((done, failure) -> Errors.reasonOf(failure)))
-        .isCompletedWithValue(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
-    assertThat(cluster.assignment().value().getDrainsList()).hasSize(1);
-  }
-
-  @Test
   void aDrainedShardRegainsItsShareAfterARestart() {
     List<Process> shards = threeShardsServing(8);
     drain(shards.get(0), "shard-2");

@@ -84,6 +84,25 @@ public final class MachineDisk {
     assertThat(empty.stderr()).doesNotContain("ZooKeeper's leader is");
   }
 
+  /**
+   * Lets the ended node start without its volume and fail. Returns the ZooKeeper files that it has
+   * left there.
+   */
+  public List<Path> failUnmounted() throws IOException {
+    String node = bookie.replace("bookie", "node");
+    Path volume = unmount();
+    cluster.restart(node);
+    assertThat(cluster.role(node).awaitExit(Duration.ofMinutes(2))).isNotZero();
+    List<Path> left = new ArrayList<>();
+    for (Path directory : directories) {
+      try (Stream<Path> files = Files.walk(directory)) {
+        files.filter(file -> file.toString().contains("version-2")).forEach(left::add);
+      }
+    }
+    rollBack(volume);
+    return left;
+  }
+
   /** Replaces the data of the ended process with a copy. */
   public void rollBack(Path copy) {
     try {

@@ -140,6 +140,8 @@ final class MeteringIT {
     assertThat(quota.findValuesAsText("count")).containsExactly("3", "10", "3");
     assertThat(count("ada?last=30m")).isEqualTo(3);
     assertThat(count("ada?last=10s")).isZero();
+    send("votes", "\"delta\":-3");
+    assertThat(count("votes?last=30m")).isEqualTo(-3);
 
     assertThat(send("nobody", read).at("/quotas/0/remaining").asLong()).isEqualTo(2);
     assertThat(

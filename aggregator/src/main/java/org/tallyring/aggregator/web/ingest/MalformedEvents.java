@@ -67,6 +67,7 @@ final class MalformedEvents {
     }
     List<RowOutcome> outcomes = merged.getOutcomesList();
     return merged
+        .setApplied(Collections.frequency(outcomes, RowOutcome.ROW_OUTCOME_APPLIED))
         .setRejected(Collections.frequency(outcomes, RowOutcome.ROW_OUTCOME_REJECTED))
         .setLeftOut(Collections.frequency(outcomes, RowOutcome.ROW_OUTCOME_LEFT_OUT))
         .setInDoubt(Collections.frequency(outcomes, RowOutcome.ROW_OUTCOME_IN_DOUBT))

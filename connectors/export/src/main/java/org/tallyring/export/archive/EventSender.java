@@ -84,7 +84,11 @@ final class EventSender {
               .formatted(row.amount().toPlainString(), Decimals.rule(metric));
       if (sink instanceof RecoverySink) {
         throw stop(
-            row, problem + ". Create metric " + row.metric() + " with the scale that it had");
+            row,
+            problem
+                + ". Restore the backup again, and create metric "
+                + row.metric()
+                + " with the scale that it had");
       }
       rejections.add("position " + row.position(), problem);
       return true;

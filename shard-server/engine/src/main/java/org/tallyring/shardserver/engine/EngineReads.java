@@ -140,13 +140,26 @@ public final class EngineReads {
       Quota quota,
       byte[] key,
       long nowMillis) {
-    NamespaceCounts namespace = state.held(namespaceUid);
     return QuotaReader.read(
         state.metric(namespaceUid, metric),
         width,
-        namespace == null ? KeyTable.NO_SLOT : namespace.keys().slotOf(key),
+        slot(namespaceUid, key),
         quota,
         Math.max(nowMillis, state.time.millis()));
+  }
+
+  /** The count of a key in the span that a limit covers at the time of {@link #quota}. */
+  public long count(long namespaceUid, String metric, Quota span, byte[] key, long nowMillis) {
+    return QuotaReader.count(
+        state.metric(namespaceUid, metric),
+        slot(namespaceUid, key),
+        span,
+        Math.max(nowMillis, state.time.millis()));
+  }
+
+  private int slot(long namespaceUid, byte[] key) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null ? KeyTable.NO_SLOT : namespace.keys().slotOf(key);
   }
 
   /** The count of a key in each bucket of an interval, oldest first. */

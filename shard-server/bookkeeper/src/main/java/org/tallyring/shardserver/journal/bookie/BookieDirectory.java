@@ -100,7 +100,7 @@ final class BookieDirectory {
       if (present.size() < files.size()) {
         List<Path> missing = new ArrayList<>(files);
         missing.removeAll(present);
-        throw new IllegalStateException(
+        throw new MissingDataException(
             "%s has no data of bookie %s, which is registered in the cluster. "
                     .formatted(missing.get(0).getParent(), id)
                 + "Check that the disk is mounted and the path is correct. If"

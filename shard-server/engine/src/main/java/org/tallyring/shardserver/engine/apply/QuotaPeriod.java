@@ -109,6 +109,17 @@ final class QuotaPeriod {
         : metric.reads().countWithin(period, slot);
   }
 
+  /** The plain sum of a span, which is less than its usage if a refund has outlasted its charge. */
+  long sum(int slot) {
+    long ofBuckets = metric.reads().countWithin(period, slot);
+    if (hits == null) {
+      return ofBuckets;
+    }
+    return isDropped(startMillis) || metric.log() != null
+        ? hits.sum(slot, startMillis, period.endMillis())
+        : ofBuckets - hits.sum(slot, period.startMillis(), startMillis);
+  }
+
   private long usageFrom(int slot, long fromMillis) {
     if (hits != null && metric.log() != null) {
       return hits.usage(slot, fromMillis, period.endMillis());

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowCount;
+import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.topology.window.BucketWidth;
 
@@ -40,5 +41,12 @@ public final class QuotaReader {
         .setTightest(tightest)
         .addAllLimits(quota.getLimitsCount() > 0 ? states : List.of())
         .build();
+  }
+
+  /** A key's count in the span of a limit. */
+  public static long count(@Nullable MetricCounts metric, int slot, Quota span, long nowMillis) {
+    return metric == null || slot == KeyTable.NO_SLOT
+        ? 0
+        : new QuotaPeriod(metric, span, nowMillis, /* strict= */ true).sum(slot);
   }
 }
