@@ -168,8 +168,8 @@ test("fails open or closed without a decision", async (t) => {
   const server = await fakeServer(t, [hang]);
   const { client } = connect(t, server);
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  t.mock.method(clientClock, "setTimeout", setTimeout);
-  t.mock.method(clientClock, "clearTimeout", clearTimeout);
+  t.mock.method(clientClock, "setTimeout", globalThis.setTimeout);
+  t.mock.method(clientClock, "clearTimeout", globalThis.clearTimeout);
   for (const failOpen of [true, false]) {
     const call = client.tryAcquire("m", "a", { maximum: 1, last: "60s", failOpen, timeout: 20 });
     await server.nextRequest();
@@ -192,7 +192,7 @@ test("calls fail at once until a probe gets a response", { timeout: 20_000 }, as
   assert.deepEqual([allowed, failure.inDoubt, log.mock.callCount()], [true, false, 1]);
   reply = respond(200, { applied: 1, duplicate: 0, quotas });
   while ((await client.tryAcquire("m", "b", daily)).failure) {
-    await new Promise(setImmediate);
+    await new Promise(globalThis.setImmediate);
   }
   assert.equal(server.requests.at(-2).body.delta, "0");
 });

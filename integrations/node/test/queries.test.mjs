@@ -139,7 +139,14 @@ test("a set is a list, and a value without a meaningful text is a TypeError", as
   const { client } = connect(t, server);
   await client.topK("m", { except: new Set(["mal", "a,b"]) });
   await client.ranks("m", new Set(["bob"]));
-  for (const except of [{ mal: true }, [{ id: "mal" }], [null], new Map([["mal", 1]]), NaN, Buffer.from("mal")]) {
+  for (const except of [
+    { mal: true },
+    [{ id: "mal" }],
+    [null],
+    new Map([["mal", 1]]),
+    NaN,
+    globalThis.Buffer.from("mal"),
+  ]) {
     await assert.rejects(client.topK("m", { except }), TypeError);
     await assert.rejects(client.query({ except }), TypeError);
   }

@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.ui;
 
+import java.net.InetAddress;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -45,7 +46,7 @@ final class RolesIT {
 
   @BeforeAll
   static void start() throws IOException {
-    shop = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    shop = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     shop.createContext(
         "/",
         exchange -> {

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination.curator;
 
+import java.time.Duration;
 import static java.util.Collections.synchronizedMap;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
@@ -80,7 +81,7 @@ public final class ServerSelector implements HostProvider {
    */
   private static final Map<InetSocketAddress, CountDownLatch> HEARTBEATS =
       CacheBuilder.newBuilder()
-          .expireAfterWrite(HEARTBEAT_MILLIS / 2, MILLISECONDS)
+          .expireAfterWrite(Duration.ofMillis(HEARTBEAT_MILLIS / 2))
           .<InetSocketAddress, CountDownLatch>build()
           .asMap();
 
