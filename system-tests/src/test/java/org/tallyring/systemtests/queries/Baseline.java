@@ -145,28 +145,32 @@ final class Baseline {
 
   private List<Long> totals(Collection<Interval> intervals) {
     return warehouse
-        .select("SELECT " + sums(intervals) + " FROM " + query.shop().namespace())
+        .select("SELECT " + sums(intervals) + " FROM " + FilterSql.increments(ofAllKeys(List.of())))
         .get(0)
         .stream()
         .map(Long::valueOf)
         .toList();
   }
 
+  /** Excluded keys are as if they had never counted. No other key filter changes the baseline. */
+  private QuerySpec ofAllKeys(List<Where> where) {
+    return new QuerySpec(
+        query.shop(),
+        query.command(),
+        query.metric(),
+        "",
+        query.time(),
+        where,
+        Maps.filterKeys(query.options(), "except"::equals));
+  }
+
   private List<double[]> sample() {
-    QuerySpec ofAllKeys =
-        new QuerySpec(
-            query.shop(),
-            query.command(),
-            query.metric(),
-            "",
-            query.time(),
-            query.where(),
-            Map.of());
+
     String row = query.ranksKeys() ? "id" : query.label().orElseThrow();
     return warehouse
         .select(
             "SELECT %s FROM %s GROUP BY %s ORDER BY %3$s"
-                .formatted(sums(parts), FilterSql.increments(ofAllKeys), row))
+                .formatted(sums(parts), FilterSql.increments(ofAllKeys(query.where())), row))
         .stream()
         .map(counts -> counts.stream().mapToDouble(Double::parseDouble).toArray())
         .filter(counts -> size(counts) != 0)

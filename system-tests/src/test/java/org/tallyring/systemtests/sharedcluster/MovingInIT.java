@@ -77,7 +77,7 @@ final class MovingInIT {
   @Test
   void theGuideMovesEveryCountWhileWritesContinue() throws IOException, SQLException {
     PostgresServer postgres = PostgresServer.begin(processes);
-    cluster.tally().succeed("namespace create moved --metrics points,units");
+    cluster.tally().succeed("namespace create migrated --metrics points,units");
     KEYS.forEach(key -> addPoints(key, 1_000 + key.length(), /* recorded= */ false));
     postgres.awaitReady();
     // The guide's cutover is midnight.
@@ -86,7 +86,7 @@ final class MovingInIT {
     try (Connection database = postgres.connect();
         Statement sql = database.createStatement();
         TallyringClient client =
-            TallyringClient.builder().servers(cluster.address()).namespace("moved").build()) {
+            TallyringClient.builder().servers(cluster.address()).namespace("migrated").build()) {
       sql.execute(
           "CREATE TABLE orders (id serial, product text, qty int, created_at timestamptz DEFAULT now())");
       for (String key : KEYS) {
@@ -131,14 +131,14 @@ final class MovingInIT {
           units.put(sums.getString(1), sums.getLong(2));
         }
       }
-      assertThat(cluster.api().counts("moved", "units", KEYS)).isEqualTo(units);
+      assertThat(cluster.api().counts("migrated", "units", KEYS)).isEqualTo(units);
       Map<String, Long> points = new HashMap<>();
       List<String> board =
           redis("--raw", "zrange", "board", "0", "-1", "withscores").lines().toList();
       for (int i = 0; i < board.size(); i += 2) {
         points.put(board.get(i), Long.parseLong(board.get(i + 1)));
       }
-      assertThat(cluster.api().counts("moved", "points", KEYS)).isEqualTo(points);
+      assertThat(cluster.api().counts("migrated", "points", KEYS)).isEqualTo(points);
     } finally {
       postgres.stop();
     }
@@ -204,7 +204,7 @@ final class MovingInIT {
             directory.resolve("jobs.sh"),
             """
         set -e
-        python3 - <<'END'
+        "$(dirname "$(command -v rq)")/python3" - <<'END'
         import os, freezegun, redis, rq, jobs
         queue = rq.Queue(connection=redis.from_url(os.environ["REDIS_URL"]))
         for job in [jobs.few] * 10 + [jobs.many]:
