@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.coordination.curator;
 
-import java.time.Duration;
 import static java.util.Collections.synchronizedMap;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
@@ -10,6 +9,7 @@ import com.google.common.base.Suppliers;
 import com.google.common.cache.CacheBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
