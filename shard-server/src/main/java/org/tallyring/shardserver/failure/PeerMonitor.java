@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -38,11 +37,14 @@ public final class PeerMonitor implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(PeerMonitor.class);
 
-  /** With this shard's own, the fewest clocks that outvote a wrong one. */
+  /**
+   * A shard that monitors fewer sends heartbeats to others too. With its own, two clocks outvote a
+   * wrong one. With a single peer, it would blame that peer for a fault of all its own links.
+   */
   private static final int MIN_PEERS = 2;
 
-  /** How often a shard that is not monitored is polled for its vote. */
-  private static final Duration VOTE_INTERVAL = Duration.ofSeconds(1);
+  /** How often one of the links without heartbeats is probed. */
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
   /** A larger cluster probes no idle links, because that keeps a connection between all pairs. */
   private static final int MAX_PROBING_SHARDS = 16;
@@ -83,12 +85,7 @@ public final class PeerMonitor implements AutoCloseable {
   private Set<String> addresses = Set.of();
   private List<Member> monitored = List.of();
 
-  /** The shards that only vote, if too few are monitored. */
-  private List<Member> voters = List.of();
-
   private int nextProbed;
-
-  private final Set<Long> awaitedVoters = ConcurrentHashMap.newKeySet();
 
   private volatile Findings findings = new Findings(List.of(), List.of(), List.of(), false, false);
   private volatile boolean allLate;
@@ -125,8 +122,7 @@ public final class PeerMonitor implements AutoCloseable {
           }
         };
     var unused = thread.scheduleWithFixedDelay(check, interval, interval, TimeUnit.NANOSECONDS);
-    long millis = VOTE_INTERVAL.toMillis();
-    unused = thread.scheduleWithFixedDelay(this::pollVoters, millis, millis, TimeUnit.MILLISECONDS);
+    long millis = PROBE_INTERVAL.toMillis();
     unused = thread.scheduleWithFixedDelay(this::probeNext, millis, millis, TimeUnit.MILLISECONDS);
   }
 
@@ -166,9 +162,7 @@ public final class PeerMonitor implements AutoCloseable {
     return environment
         .orTimeout(
             CompletableFuture.allOf(
-                Stream.concat(monitored.stream(), voters.stream())
-                    .map(this::heartbeat)
-                    .toArray(CompletableFuture<?>[]::new)),
+                monitored.stream().map(this::heartbeat).toArray(CompletableFuture<?>[]::new)),
             MAX_ROUND_TRIP)
         .handle((all, failure) -> failure == null);
   }
@@ -178,27 +172,28 @@ public final class PeerMonitor implements AutoCloseable {
     SortedMap<String, Member> previous = registered;
     registered = view.registered();
     if (!registered.equals(previous)) {
-      monitored = Suspicions.monitoredBy(shardId, registered);
-      // Starting after this shard spreads the polls over the cluster.
-      voters =
-          Stream.of(registered.tailMap(shardId), registered.headMap(shardId))
-              .flatMap(part -> part.values().stream())
-              .filter(member -> !member.getId().equals(shardId) && !monitored.contains(member))
-              .limit(Math.max(0, MIN_PEERS - monitored.size()))
-              .toList();
+      monitored = selectMonitored();
       List<Member> others =
           registered.values().stream().filter(member -> !member.getId().equals(shardId)).toList();
       addresses = others.stream().map(Member::getAddress).collect(Collectors.toSet());
       links.follow(others, monitored, environment.nanos());
       environment
           .clock()
-          .setPeers(
-              Stream.concat(monitored.stream(), voters.stream())
-                  .map(Member::getId)
-                  .collect(Collectors.toSet()));
-      pollVoters();
+          .setPeers(monitored.stream().map(Member::getId).collect(Collectors.toSet()));
     }
     return view;
+  }
+
+  /** Only the votes of a shard's assigned monitors count, so a further one adds only a report. */
+  private List<Member> selectMonitored() {
+    List<Member> assigned = Suspicions.monitoredBy(shardId, registered);
+    // Starting after this shard spreads the further heartbeats over the cluster.
+    Stream<Member> further =
+        Stream.of(registered.tailMap(shardId), registered.headMap(shardId))
+            .flatMap(part -> part.values().stream())
+            .filter(member -> !member.getId().equals(shardId) && !assigned.contains(member))
+            .limit(Math.max(0, MIN_PEERS - assigned.size()));
+    return Stream.concat(assigned.stream(), further).toList();
   }
 
   private CompletableFuture<Void> heartbeat(Member member) {
@@ -216,16 +211,6 @@ public final class PeerMonitor implements AutoCloseable {
                     .vote(member.getId(), response.getNowMillis() + roundTrip.toMillis() / 2);
               }
             });
-  }
-
-  private synchronized void pollVoters() {
-    for (Member voter : voters) {
-      if (awaitedVoters.add(voter.getIncarnation())) {
-        var unused =
-            heartbeat(voter)
-                .whenComplete((time, failure) -> awaitedVoters.remove(voter.getIncarnation()));
-      }
-    }
   }
 
   /** Probes the links without heartbeats in turn. Aggregators and bookies use them too. */

@@ -60,6 +60,16 @@ final class LinkSimulationTest {
     run(shards, run -> run.survive(fault, /* atController= */ false));
   }
 
+  /** These seeds select a shard that is the assigned monitor of only one other. */
+  @ParameterizedTest
+  @ValueSource(longs = {90417, 52013})
+  void aShardWhoseCallsAreAllRefusedDoesNotBlameThePeerThatItMonitors(long seed) {
+    Simulations.run(
+        seed,
+        "LinkSimulationTest",
+        timeline -> new Run(timeline, 5).survive(Fault.REFUSED_CALLS, /* atController= */ false));
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void delaysOnAllLinksMoveNothing(int shards) {

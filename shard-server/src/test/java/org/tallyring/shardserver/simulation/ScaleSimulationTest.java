@@ -55,11 +55,12 @@ final class ScaleSimulationTest {
 
     assertThat(cost.moves()).isZero();
     assertThat(cost.of(SimulatedCoordination.WRITES)).isZero();
+    // Each shard has three monitors, and a few monitor fewer than the two peers that they need.
     assertThat(
             cost.of(SimulatedPeers.HEARTBEATS)
                 + cost.of(SimulatedPeers.CALLS)
                 + cost.of(SimulatedAggregator.POLLS))
-        .isLessThan(21L * shards * IDLE_SECONDS);
+        .isLessThan(24L * shards * IDLE_SECONDS);
   }
 
   private static void loseZone(SimulatedCluster cluster) {
