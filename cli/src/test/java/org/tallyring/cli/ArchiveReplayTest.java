@@ -178,6 +178,23 @@ final class ArchiveReplayTest {
   }
 
   @Test
+  void aRecoveryReleasesTheUndoneEventIdsOnlyOfKeysThatWereNotDeleted() throws IOException {
+    Files.writeString(directory.resolve("log.csv"), "page,id,at\na,x,2024-01-01\nb,y,2024-01-01\n");
+    String read =
+        "replay ~/log.csv --key page --event-id id --time at --metric clicks --source web --namespace shop";
+    shop.run(read);
+    shop.run("backup --to ~/backup");
+    shop.run(read + " --undo --yes");
+    shop.run("key delete --namespace shop --yes a");
+    shop.export("lake");
+    deleteAndRestore();
+    shop.run(RECOVER);
+
+    assertThat(shop.run(read).out()).startsWith("recorded 1, duplicate 1, rejected 0");
+    assertThat(total("shop")).isEqualTo(1);
+  }
+
+  @Test
   void aSecondRecoveryRestoresWhatAnExportedAttemptOmitted() throws IOException {
     backUp100AndArchive120("");
     shop.run("key delete --namespace shop --yes a");

@@ -59,6 +59,7 @@ final class RecoveryModelTest {
     final String name;
     final String metric;
     final List<Row> lines = new ArrayList<>();
+    final List<String> ids = new ArrayList<>();
 
     /** Event ids test their release by an undo, but would hide a lost position. */
     final boolean hasIds;
@@ -85,6 +86,9 @@ final class RecoveryModelTest {
 
   /** The sources that were undone since the backup. */
   private final Set<Source> undone = new HashSet<>();
+
+  /** A recovery does not release the event ids of a key that was also deleted. */
+  private final Set<String> deleted = new HashSet<>();
 
   private String backup = "";
   private boolean isIncremental;
@@ -235,6 +239,8 @@ final class RecoveryModelTest {
   private void importMore(Source source) {
     for (int i = random.nextInt(10); i >= 0; i--) {
       Row line = new Row(source.metric, key(), 1 + random.nextInt(9), time());
+      boolean mayBeTaken = !source.isUndoable && deleted.contains(line.key);
+      source.ids.add(source.name + (mayBeTaken ? "+" : "-") + source.lines.size());
       source.lines.add(line);
       changes.add(line);
       sourceOfRow.put(line, source);
@@ -242,8 +248,8 @@ final class RecoveryModelTest {
     StringBuilder text = new StringBuilder("key,n,at,id\n");
     for (int i = 0; i < source.lines.size(); i++) {
       Row line = source.lines.get(i);
-      String id = source.name + "-" + i;
-      text.append("%s,%d,%s,%s\n".formatted(line.key, line.amount, line.time, id));
+
+      text.append("%s,%d,%s,%s\n".formatted(line.key, line.amount, line.time, source.ids.get(i)));
     }
     try {
       Files.writeString(directory.resolve(source.name + ".csv"), text);
@@ -271,6 +277,7 @@ final class RecoveryModelTest {
               });
       undone.add(log);
       log.lines.clear();
+      log.ids.clear();
     }
   }
 
@@ -291,6 +298,7 @@ final class RecoveryModelTest {
     changes.add(
         new Deletion(
             row -> row.key.startsWith(text) && (!ofClicks || row.metric.equals("clicks"))));
+    KEYS.stream().filter(key -> key.startsWith(text)).forEach(deleted::add);
     identified.removeIf(event -> event.getKey().toStringUtf8().startsWith(text));
   }
 

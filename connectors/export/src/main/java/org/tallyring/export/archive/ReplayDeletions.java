@@ -22,7 +22,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
  * Applies an archive's deletions to a replay. Rows that were deleted later are not sent, so only
- * what the target had before this replay is deleted from it.
+ * what the target had before this replay is deleted from it. That includes their undo rows, so an
+ * event id of a deleted key that the backup has stays a duplicate until it expires.
  */
 final class ReplayDeletions {
 
