@@ -39,7 +39,10 @@ public final class ShardCalls {
   /** The suggested retry delay when no shard is available. */
   static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-  // Above a shard's largest response: 1,000 keys of 512 bytes for each of 64 ranges are 32 MiB.
+  /**
+   * Above a shard's largest responses. A scan returns up to 100,000 keys of 2,048 bytes, which are
+   * 195 MiB, and a shard spreads the rankings of its ranges over several polls.
+   */
   private static final int MAX_RESPONSE_BYTES = 256 << 20;
 
   /** The status codes with which a call can end when its connection is lost. */
@@ -128,12 +131,12 @@ public final class ShardCalls {
           rounds
               .combining(address, cluster.channel(address))
               .newCall(method, departure.with(options));
-    } catch (IllegalStateException | IllegalArgumentException unreachable) {
+    } catch (IllegalArgumentException malformed) {
       return CompletableFuture.failedFuture(
           Errors.retryable(
               Status.Code.UNAVAILABLE,
               ErrorReason.ERROR_REASON_NOT_READY,
-              "shard at " + address + " is unreachable: " + unreachable.getMessage(),
+              "shard at " + address + " is unreachable: " + malformed.getMessage(),
               RETRY_DELAY));
     }
     CallFuture<R> future =

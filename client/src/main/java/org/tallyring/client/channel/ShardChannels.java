@@ -28,7 +28,7 @@ import org.tallyring.proto.thread.DaemonThreads;
  */
 public final class ShardChannels implements AutoCloseable {
 
-  /** Fits a response with the counts of 10,000 keys of the maximum length. */
+  /** Fits the counts of all keys that a request of 4 MiB can name, and a top K of long keys. */
   private static final int MAX_INBOUND_MESSAGE_BYTES = 16 << 20;
 
   private static final long CLOSE_SECONDS = 2;
