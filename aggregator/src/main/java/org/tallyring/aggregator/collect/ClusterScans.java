@@ -254,16 +254,7 @@ public final class ClusterScans {
     ClusterScans.Result merge(FanOut.Result<ScanResponse> found) {
       ScanMerge merge = new ScanMerge(request);
       found.responses().forEach(merge::add);
-      ScanResponse merged = merge.result();
-      if (request.getPlan().getExceptCount() > 0
-          && merged.getRangesCount() > 0
-          && merged.getScanVersion() == 0) {
-        throw Errors.of(
-            Status.Code.FAILED_PRECONDITION,
-            ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-            "except: a shard before 0.8.0 cannot exclude keys. Upgrade all shards first");
-      }
-      return new ClusterScans.Result(merged, wanted.size(), pinId);
+      return new ClusterScans.Result(merge.result(), wanted.size(), pinId);
     }
   }
 

@@ -163,10 +163,8 @@ public final class CollectedRankings {
   private static Predicate<RankingKey> covered(
       Set<RankingKey> selected, CollectTopKResponse response) {
     boolean selective = response.getSelective();
-    Set<Long> uids = response.hasCovered() ? Set.copyOf(response.getCovered().getUidsList()) : null;
-    return key ->
-        (!selective || selected.contains(key))
-            && (uids == null || uids.contains(key.namespaceUid()));
+    Set<Long> uids = Set.copyOf(response.getCovered().getUidsList());
+    return key -> (!selective || selected.contains(key)) && uids.contains(key.namespaceUid());
   }
 
   private void accept(

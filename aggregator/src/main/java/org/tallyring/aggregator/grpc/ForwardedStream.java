@@ -94,7 +94,7 @@ final class ForwardedStream<Q, R> {
     }
     try {
       start.accept(cluster.channel(address).newCall(method, CallOptions.DEFAULT));
-    } catch (IllegalStateException | IllegalArgumentException unreachable) {
+    } catch (IllegalArgumentException malformedAddress) {
       fail(ShardCalls.noShard());
     }
   }

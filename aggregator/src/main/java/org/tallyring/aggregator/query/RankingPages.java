@@ -97,8 +97,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                           : scans.cache().rangeCount()),
                   after.toBuilder()
                       .setPinId(found.pinId())
-                      .setPinnedGroups(
-                          !plan.isOneRanking() && found.response().getScanVersion() > 0)
+                      .setPinnedGroups(!plan.isOneRanking())
                       .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
                       .build());
             });

@@ -140,9 +140,6 @@ public final class FakeShards {
   /** The same for the merged groups of label values. */
   private final Map<String, ScanResponse> pinnedGroups = new HashMap<>();
 
-  /** The shard that scans as 0.7.0 does: it states no version, and pins no groups. */
-  public volatile String oldShard = "";
-
   /** The shard that received each batch of a stream. */
   public final List<String> batchReceivers = new CopyOnWriteArrayList<>();
 
@@ -420,9 +417,7 @@ public final class FakeShards {
               ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
               "history file 7 is unreadable");
         }
-        ScanResponse response = scan(request);
-        call.onNext(
-            shardId.equals(oldShard) ? response.toBuilder().clearScanVersion().build() : response);
+        call.onNext(scan(request));
         call.onCompleted();
       } catch (StatusRuntimeException rejected) {
         call.onError(rejected);
@@ -479,7 +474,7 @@ public final class FakeShards {
             add.accept(range.version(), view.select(request.getRows(), key -> true));
           }
         }
-        if (request.getPinId() != 0 && !scan.isOneRanking() && !shardId.equals(oldShard)) {
+        if (request.getPinId() != 0 && !scan.isOneRanking()) {
           pinnedGroups.put(shardId + request.getPinId(), merge.result());
         }
         return merge.result();

@@ -58,15 +58,9 @@ final class RankingsRestTest {
   }
 
   @Test
-  void exceptFailsWhileAShardWouldIgnoreIt() throws Exception {
+  void exceptOmitsAKey() throws Exception {
     String ranking = CLICKS + "/ranking?page_size=1&except=k5&format=csv";
-    running.shards.oldShard = running.shards.topology().getRanges(0).getOwner();
-    try {
-      assertThat(JSON.readTree(running.get(ranking).body()).path("reason").asText())
-          .isEqualTo("UPGRADE_REQUIRED");
-    } finally {
-      running.shards.oldShard = "";
-    }
+
     assertThat(running.get(ranking).body()).isEqualTo("rank,key,count\n1,k4,4\n");
   }
 

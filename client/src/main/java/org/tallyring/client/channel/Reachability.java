@@ -164,7 +164,7 @@ public final class Reachability {
       server.wasConnected |= channel.getState(false) == ConnectivityState.READY;
       ClientCalls.asyncUnaryCall(
           channel.newCall(PROBE, CallOptions.DEFAULT), Empty.getDefaultInstance(), server);
-    } catch (IllegalArgumentException | IllegalStateException unusable) {
+    } catch (IllegalArgumentException malformedAddress) {
       server.probed(false);
       return;
     }

@@ -52,8 +52,8 @@ final class Subscription
     try {
       TopologyServiceGrpc.newStub(channels.channel(address))
           .watchTopology(WatchTopologyRequest.getDefaultInstance(), this);
-    } catch (IllegalArgumentException | IllegalStateException failure) {
-      onError(failure);
+    } catch (IllegalArgumentException malformedAddress) {
+      onError(malformedAddress);
       return;
     }
     loop.schedule(

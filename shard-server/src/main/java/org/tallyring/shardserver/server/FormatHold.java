@@ -33,7 +33,6 @@ final class FormatHold {
     boolean holds =
         FormatSwitch.holds(view.maintenance().getHeld() ? 0 : maxFormat, view.maintenance());
     return member
-        .setReachedFormat(view.format())
         .setStorageFormat(holds ? view.format() : StorageFormat.LATEST)
         .setHoldsFormat(holds);
   }
