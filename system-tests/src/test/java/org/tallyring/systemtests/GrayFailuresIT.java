@@ -1,48 +1,30 @@
 package org.tallyring.systemtests;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Assumptions;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.systemtests.process.BuildPaths;
-import org.tallyring.testkit.Prerequisites;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.systemtests.chaos.GrayFault;
+import org.tallyring.systemtests.chaos.GrayRun;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
-/** Runs the maintainers' faults of links and disks on three nodes in network namespaces. */
-@Tag(Tier.SOAK)
+/** One gray fault on three new nodes. {@link LongGrayFailuresIT} has the others. */
+@Tag(Tier.CLUSTERS)
 final class GrayFailuresIT {
 
-  @ParameterizedTest
-  @ValueSource(ints = {20, 60})
-  @Timeout(value = 1, unit = TimeUnit.HOURS)
-  void aFaultOfOneNodeCostsSecondsHoweverLongItLasts(int seconds, @TempDir Path directory)
-      throws IOException, InterruptedException {
-    Path script = BuildPaths.root().resolveSibling("shared/tools/gray_failures.py");
-    Assumptions.assumeTrue(Files.exists(script), script + " is absent");
-    Prerequisites.programs("python3", "ip", "gcc");
-    Prerequisites.require(System.getProperty("user.name").equals("root"), "the user is not root");
-    Path output = directory.resolve("output");
-    ProcessBuilder command =
-        new ProcessBuilder("python3", script.toString())
-            .directory(BuildPaths.root().toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile());
-    command.environment().put("FAULT_S", Integer.toString(seconds));
+  /** Allows for cold JVMs on shared cores, and for the longer timeouts of a new process. */
+  private static final Duration MAX_GAP = Duration.ofSeconds(15);
 
-    Process process = command.start();
-    try {
-      int exitCode = process.waitFor();
-      assertThat(exitCode).as(Files.readString(output)).isZero();
-    } finally {
-      process.destroy();
+  @RegisterExtension static final Processes processes = new Processes();
+
+  @Test
+  void requestsSucceedWhileTheLinkBetweenTwoFollowersIsCut() throws IOException {
+    try (GrayRun run = new GrayRun(processes, Seed.get(), MAX_GAP)) {
+      run.awaitCalm(Duration.ofSeconds(3));
+      run.survive(GrayFault.CUT_LINK, /* atLeader= */ false, Duration.ofSeconds(20));
     }
   }
 }

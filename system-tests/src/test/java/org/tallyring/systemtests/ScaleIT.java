@@ -26,15 +26,17 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * Scales from three shards to five and down to two under load. Checks how many ranges move, how
- * balanced the shards are, and that every increment counts once. Run by {@code -Psoak
- * -Dit.test=ScaleIT}.
+ * Adds a shard to three and drains one under load; a soak scales to five and down to two. Checks
+ * how many ranges move, how balanced the shards are, and that every increment counts once.
  */
-@Tag(Tier.SOAK)
+@Tag(Tier.CLUSTERS)
 final class ScaleIT {
 
   private static final List<Fault> STEPS =
-      List.of(Fault.SCALE_OUT, Fault.SCALE_OUT, Fault.SCALE_IN, Fault.SCALE_IN, Fault.SCALE_IN);
+      Tier.isSoak()
+          ? List.of(
+              Fault.SCALE_OUT, Fault.SCALE_OUT, Fault.SCALE_IN, Fault.SCALE_IN, Fault.SCALE_IN)
+          : List.of(Fault.SCALE_OUT, Fault.SCALE_IN);
 
   private static final String NAMESPACE = "shop";
   private static final double MAX_IMBALANCE = 1.1;

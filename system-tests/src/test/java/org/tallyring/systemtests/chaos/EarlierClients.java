@@ -40,7 +40,7 @@ public final class EarlierClients {
       Path journal,
       long seed,
       int perSecond) {
-    Workload.createNamespace(cluster, namespace, new GeneratedTraffic(seed));
+    Workload.createNamespace(cluster.api(), namespace, new GeneratedTraffic(seed));
     Target target = Target.of(cluster);
     TallyProcess process =
         processes.startMain(

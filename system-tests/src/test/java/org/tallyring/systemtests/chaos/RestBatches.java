@@ -28,10 +28,9 @@ import org.tallyring.systemtests.driver.ClusterApi;
 public final class RestBatches implements AutoCloseable {
 
   private static final String NAMESPACE = "batches";
-  private static final String METRIC = "clicks";
-  private static final List<String> KEYS =
-      IntStream.range(0, 100).mapToObj(key -> "sku-" + key).toList();
-  private static final String BODY =
+  static final String METRIC = "clicks";
+  static final List<String> KEYS = IntStream.range(0, 100).mapToObj(key -> "sku-" + key).toList();
+  static final String BODY =
       KEYS.stream()
           .map(key -> "{\"metric\":\"%s\",\"key\":\"%s\"}".formatted(METRIC, key))
           .collect(Collectors.joining(",", "[", "]"));

@@ -242,7 +242,7 @@ final class Stage {
     return taken;
   }
 
-  private static void pass(Duration time) {
+  static void pass(Duration time) {
     await("time to pass").pollDelay(time).atMost(time.plus(TIMEOUT)).until(() -> true);
   }
 

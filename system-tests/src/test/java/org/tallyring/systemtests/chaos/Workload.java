@@ -24,6 +24,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -146,19 +147,19 @@ public final class Workload implements AutoCloseable {
       Traffic traffic,
       long seed,
       int perSecond) {
-    createNamespace(cluster, namespace, traffic);
+    createNamespace(cluster.api(), namespace, traffic);
     Workload load = new Workload(Target.of(cluster), namespace, journal, traffic, seed, perSecond);
     load.start();
     return load;
   }
 
   /** Creates a namespace with the traffic's metrics. */
-  static void createNamespace(ProcessCluster cluster, String namespace, Traffic traffic) {
+  static void createNamespace(ClusterApi api, String namespace, Traffic traffic) {
     NamespaceDefinition.Builder definition = NamespaceDefinition.newBuilder().setName(namespace);
     traffic
         .metrics()
         .forEach(metric -> definition.addMetrics(MetricDefinition.newBuilder().setName(metric)));
-    cluster.api().createNamespace(definition);
+    api.createNamespace(definition);
   }
 
   static TallyringClient client(Target target, String namespace, Duration deadline) {

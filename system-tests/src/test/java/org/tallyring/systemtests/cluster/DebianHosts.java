@@ -117,12 +117,15 @@ public final class DebianHosts implements AutoCloseable {
     String tally =
         "tally() { \"%s/bin/java\" %s -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -jar \"%s\" \"$@\"; }\n"
             .formatted(System.getProperty("java.home"), Processes.quickStart(), BuildPaths.jar());
-    String target = "--target=" + pid(name);
-    TallyProcess process =
-        processes.startProgram(
-            name,
-            List.of("nsenter", target, "--net", "--uts", "--mount", "sh", "-ec", tally + script),
-            Map.of());
+    return start(name, List.of("sh", "-ec", tally + script));
+  }
+
+  /** Starts a program on a machine. */
+  public TallyProcess start(String name, List<String> program) {
+    List<String> command =
+        new ArrayList<>(List.of("nsenter", "--target=" + pid(name), "--net", "--uts", "--mount"));
+    command.addAll(program);
+    TallyProcess process = processes.startProgram(name, command, Map.of());
     started.add(process);
     return process;
   }

@@ -150,6 +150,12 @@ public final class Processes
   /** Starts a main class from the given class path. */
   public TallyProcess startMain(
       String name, String classPath, Class<?> program, List<String> arguments) {
+    return launch(name, mainCommand(classPath, program, arguments), directory(), Map.of());
+  }
+
+  /** The command that runs a main class. */
+  public static List<String> mainCommand(
+      String classPath, Class<?> program, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(START_OPTIONS);
@@ -157,7 +163,7 @@ public final class Processes
     command.add(classPath);
     command.add(program.getName());
     command.addAll(arguments);
-    return launch(name, command, directory(), Map.of());
+    return command;
   }
 
   /** Starts any program, with additional environment variables. */
