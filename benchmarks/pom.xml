@@ -13,21 +13,15 @@
 
   <artifactId>tallyring-benchmarks</artifactId>
   <name>Tallyring: benchmarks</name>
-  <description>JMH benchmarks, engine harnesses and the comparison with Redis. Not part of the product.</description>
+  <description>The runs behind the figures of the manual. Not part of the product.</description>
 
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-shard-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-load</artifactId>
     </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-    </dependency>
+    
+    
     <dependency>
       <groupId>org.duckdb</groupId>
       <artifactId>duckdb_jdbc</artifactId>
@@ -65,7 +59,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- java -jar target/benchmarks/benchmarks.jar runs them. -->
+        <!-- The class path of benchmarks/run. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
@@ -73,14 +67,9 @@
           <finalName>benchmarks</finalName>
           <archive>
             <manifest>
-              <mainClass>org.openjdk.jmh.Main</mainClass>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
             </manifest>
-            <manifestEntries>
-              <Add-Opens>java.base/java.io java.base/sun.nio.ch</Add-Opens>
-              <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-            </manifestEntries>
           </archive>
         </configuration>
       </plugin>
@@ -100,20 +89,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <proc combine.self="override"/>
-          <annotationProcessorPaths combine.children="append">
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -13,19 +13,15 @@ final class BenchmarksArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter().importUrls(MainClasses.in("benchmarks", "load"));
 
-  /** The CLI ships the driver without JMH, and the driver is an ordinary client. */
+  /** The driver is an ordinary client. */
   @Test
-  void driverDoesNotDependOnJmhOrServers() {
+  void driverDoesNotDependOnServers() {
     noClasses()
         .that()
         .resideInAnyPackage("org.tallyring.load..", "..redis..")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage(
-            "org.openjdk.jmh..",
-            "org.tallyring.shardserver..",
-            "org.tallyring.benchmarks",
-            "org.tallyring.benchmarks.engine..")
+        .resideInAPackage("org.tallyring.shardserver..")
         .check(CLASSES);
   }
 

@@ -6,11 +6,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,7 +25,7 @@ import org.tallyring.load.keys.ZipfKeys;
  */
 final class AgedCluster implements AutoCloseable {
 
-  static final int SHARDS = 3;
+  private static final int SHARDS = 3;
 
   private static final Duration LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
@@ -36,8 +33,6 @@ final class AgedCluster implements AutoCloseable {
   private static final Pattern PENDING_STANDBYS =
       Pattern.compile("tallyring_standby_ranges\\{.*state=\"pending\".*} [1-9]");
   private static final int PROBES = 1_000;
-  private static final Pattern PAUSE =
-      Pattern.compile("handed off by .*, unavailable for (\\d+) ms");
 
   private final Path directory;
   private final int port;
@@ -72,28 +67,19 @@ final class AgedCluster implements AutoCloseable {
    * Kills a shard once the standbys are loaded, and returns the seconds until every range has
    * acknowledged a write.
    */
-  double failOver(TallyringClient client, boolean withEventIds)
-      throws IOException, InterruptedException {
-    writeToAllRanges(client, withEventIds);
+  double failOver(TallyringClient client) throws IOException, InterruptedException {
+    writeToAllRanges(client);
     awaitBalanced();
     awaitStandbys();
     // The first shard has ranges even if the others were late.
     shards[1].destroyForcibly().waitFor();
     long killed = System.nanoTime();
-    writeToAllRanges(client, withEventIds);
+    writeToAllRanges(client);
     return (System.nanoTime() - killed) / 1e9;
   }
 
-  /** Stops a shard with SIGTERM, starts it again, and waits until it has its ranges back. */
-  void restart(int shard) throws IOException, InterruptedException {
-    shards[shard].destroy();
-    shards[shard].waitFor();
-    startShard(shard);
-    awaitBalanced();
-  }
-
   /** Waits until every shard serves its share of the ranges. */
-  void awaitBalanced() throws IOException, InterruptedException {
+  private void awaitBalanced() throws IOException, InterruptedException {
     long started = System.nanoTime();
     for (int shard = 1; shard <= SHARDS; shard++) {
       while (!isReady(shard)) {
@@ -141,31 +127,15 @@ final class AgedCluster implements AutoCloseable {
     }
   }
 
-  List<String> shardAddresses() {
-    return IntStream.rangeClosed(1, SHARDS).mapToObj(i -> "127.0.0.1:" + (port + i)).toList();
-  }
-
   private int metricsPort(int shard) {
     return port + SHARDS + 2 + shard;
   }
 
-  /** The pauses of all hand-offs so far, in milliseconds. */
-  List<Integer> handOffPauses() throws IOException {
-    List<Integer> pauses = new ArrayList<>();
-    for (Path log : servers.logs()) {
-      PAUSE
-          .matcher(Files.readString(log))
-          .results()
-          .forEach(match -> pauses.add(Integer.valueOf(match.group(1))));
-    }
-    return pauses;
-  }
-
-  static void writeToAllRanges(TallyringClient client, boolean withEventIds) {
+  private static void writeToAllRanges(TallyringClient client) {
     CompletableFuture.allOf(
             IntStream.range(0, PROBES)
                 .mapToObj(rank -> Increment.builder(AgingRun.PROBE_METRIC, ZipfKeys.key(rank)))
-                .map(probe -> withEventIds ? probe.eventId(UUID.randomUUID()) : probe)
+                .map(probe -> probe.eventId(UUID.randomUUID()))
                 .map(probe -> client.recordAsync(probe.build()))
                 .toArray(CompletableFuture[]::new))
         .join();

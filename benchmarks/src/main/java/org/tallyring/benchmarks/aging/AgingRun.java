@@ -81,8 +81,7 @@ public final class AgingRun implements Callable<Integer> {
 
   @Option(
       names = "--keep",
-      description =
-          "Keep that directory, for a standalone or benchmarks/run pauses, and skip the failover.")
+      description = "Keep that directory, for a standalone , and skip the failover.")
   private boolean keep;
 
   @Mixin private LauncherOptions launcher = new LauncherOptions();
@@ -149,7 +148,7 @@ public final class AgingRun implements Callable<Integer> {
       server.kill();
       try (AgedCluster cluster = new AgedCluster(launcher, directory);
           TallyringClient client = cluster.start()) {
-        report("failover: %.1f s", cluster.failOver(client, /* withEventIds= */ true));
+        report("failover: %.1f s", cluster.failOver(client));
       }
     }
     report("rejected: %d, differences: %d", rejected.get(), differences.size());

@@ -8,6 +8,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
@@ -44,6 +45,7 @@ final class BackupTrial {
       backup.destroy();
     }
     requireSuccess(backup, "backup");
+    FixedRate.require("concurrent writes", writes / secondsSince(started), WRITES_PER_SECOND);
     AgingRun.report(
         "backup: %.1f s, %d bytes, %d concurrent increments",
         secondsSince(started),

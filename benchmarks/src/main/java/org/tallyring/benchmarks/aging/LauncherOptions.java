@@ -30,11 +30,4 @@ final class LauncherOptions {
   int port() {
     return port == null ? FreePorts.find(20) : port;
   }
-
-  /** The options for a second server that runs concurrently. */
-  LauncherOptions withFreePorts() {
-    LauncherOptions copy = new LauncherOptions();
-    copy.tally = tally;
-    return copy;
-  }
 }

@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
@@ -158,7 +160,8 @@ public final class TenantsRun implements Callable<Integer> {
 
   private AgedServer start(Path directory) throws IOException, InterruptedException {
     AgedServer server =
-        new AgedServer(launcher, directory, heap, "--ranges=" + ranges, IdleTenantsRun.METER_CAP);
+        new AgedServer(
+            launcher, directory, heap, "--ranges=" + ranges, "--metrics-max-metrics=200");
     servers.add(server);
     server.cleanUpAtExit(keep);
     server.start();
@@ -185,7 +188,16 @@ public final class TenantsRun implements Callable<Integer> {
         };
     AgingRun.report(
         "creating %,d tenants on %d ranges: %.1f s",
-        tenants, ranges, IdleTenantsRun.timeOnThreads(CREATORS, creator));
+        tenants, ranges, timeOnThreads(CREATORS, creator));
+  }
+
+  private static double timeOnThreads(int threads, Runnable task) {
+    long started = System.nanoTime();
+    Stream.generate(() -> CompletableFuture.runAsync(task, run -> new Thread(run).start()))
+        .limit(threads)
+        .toList()
+        .forEach(CompletableFuture::join);
+    return (System.nanoTime() - started) / 1e9;
   }
 
   private int firstHour() {

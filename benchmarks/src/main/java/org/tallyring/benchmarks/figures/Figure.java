@@ -26,9 +26,7 @@ record Figure(String title, String unit, Comparison standalone, Comparison nodes
 
   /** Formats the median of the runs with its unit. */
   String format(List<Double> runs) {
-    return runs.isEmpty()
-        ? ""
-        : round(median(runs), isThroughput() ? 3 : 2) + (isThroughput() ? "" : " ") + unit;
+    return runs.isEmpty() ? "" : round(median(runs), 2) + (isThroughput() ? "" : " ") + unit;
   }
 
   static double median(List<Double> runs) {

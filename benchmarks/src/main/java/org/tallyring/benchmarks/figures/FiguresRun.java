@@ -113,7 +113,8 @@ public final class FiguresRun implements Callable<Integer> {
       return 1;
     }
     if (!standalone.areValid() || !nodes.areValid()) {
-      System.err.println("some samples above had failed calls or no throughput");
+      System.err.println(
+          "some samples above had failed calls, no throughput, or less than their fixed rate");
       return 1;
     }
     return 0;
@@ -228,7 +229,7 @@ public final class FiguresRun implements Callable<Integer> {
   }
 
   private Sample show(String step, Load load, Sample sample) {
-    String failures = sample.failures() == 0 ? "" : ", " + sample.failures() + " failed calls";
+    String failures = sample.failures() == 0 ? "" : ", " + sample.failures() + " failures";
     progress(
         "%-24s %-13s %9s/s%s".formatted(step, load, Figure.round(sample.perSecond(), 3), failures));
     return sample;

@@ -1,6 +1,7 @@
 package org.tallyring.benchmarks.figures;
 
 import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.load.LoadReport;
 
 /** One measurement of a workload. Latencies are in milliseconds, and null if not measured. */
@@ -18,5 +19,12 @@ record Sample(
         report.ackP99Millis(),
         report.readP99Millis(),
         report.errors().values().stream().mapToLong(Long::longValue).sum());
+  }
+
+  /** Counts a miss of the planned rate as a failure. */
+  Sample requiring(double planned) {
+    return FixedRate.isReached(perSecond, planned)
+        ? this
+        : new Sample(perSecond, writeP50, writeP99, readP99, failures + 1);
   }
 }

@@ -62,13 +62,14 @@ enum WriteLoad implements Load {
 
   private Sample overGrpc(Endpoint server, LoadPlan plan) throws InterruptedException {
     return Sample.of(
-        new TallyringLoad(
-                plan,
-                scenario.destination(server, concurrency),
-                this == READS ? TOP_100 : NO_READS,
-                false,
-                false)
-            .run(() -> new ServerFigures(null, null, null), SILENT));
+            new TallyringLoad(
+                    plan,
+                    scenario.destination(server, concurrency),
+                    this == READS ? TOP_100 : NO_READS,
+                    false,
+                    false)
+                .run(() -> new ServerFigures(null, null, null), SILENT))
+        .requiring(plan.rate());
   }
 
   private LoadPlan plan(Duration length, boolean fill) {

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.overload.StubCalls.Load;
 import org.tallyring.benchmarks.overload.StubCalls.Outcome;
 import org.tallyring.benchmarks.process.Endpoint;
+import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.load.process.ServerProcess;
@@ -165,7 +166,7 @@ public final class OverloadRun implements Callable<Integer> {
     var point =
         new OverloadChart.Point(
             sent / capacity / seconds, outcomes.count(Outcome.USEFUL) / capacity / seconds);
-    missedRate |= point.offered() < 0.95 * multiple;
+    missedRate |= !FixedRate.isReached(point.offered(), multiple);
     System.out.printf(
         Locale.ROOT,
         "| %.1f | %.2f | %.0f%% | %.0f%% | %.0f%% |%n",

@@ -27,6 +27,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.tallyring.benchmarks.process.Endpoint;
+import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.rankings.Callers.Caller;
 import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
@@ -155,7 +156,13 @@ final class CostLoads implements AutoCloseable {
   }
 
   private double atRates(CostRow row, Rates rates) {
-    return whileWriting(rates.writes(), () -> whenWarm(row, () -> pacedCalls(rates)).cores());
+    return whileWriting(
+        rates.writes(),
+        () -> {
+          Sample warm = whenWarm(row, () -> pacedCalls(rates));
+          FixedRate.require("calls", warm.rate(), rates.counts() + rates.ranks() + rates.records());
+          return warm.cores();
+        });
   }
 
   /** Starts the calls of the stubs on schedule, and returns the rate at which they succeeded. */

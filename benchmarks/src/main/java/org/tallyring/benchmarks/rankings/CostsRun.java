@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = {
       "Prints the server CPU per call, and the read throughput of one Java client beside Redis.",
-      "Exits with 1 if a call failed."
+      "Exits with 1 if a call failed, or a fixed rate was missed."
     })
 public final class CostsRun implements Callable<Integer> {
   private static final int LAST_PORT_OFFSET = 30;

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.tallyring.benchmarks.process.FixedRate;
 
 /** Sends 1,000 writes/s from its own thread, in bursts that keep the load generator cheap. */
 public final class SteadyWrites {
@@ -20,19 +21,21 @@ public final class SteadyWrites {
 
   private SteadyWrites() {}
 
-  /** Writes until the measurement returns, and fails if the writer did. */
+  /** Writes until the measurement returns, and fails if the writer did, or missed the rate. */
   public static void during(Writer writer, Runnable measurement) {
     AtomicBoolean done = new AtomicBoolean();
-    FutureTask<Boolean> writing =
+    FutureTask<Double> writing =
         new FutureTask<>(
             () -> {
-              for (long due = System.nanoTime();
-                  !done.get();
-                  due += TimeUnit.SECONDS.toNanos(BURST) / RATE) {
-                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
+              long startedAt = System.nanoTime();
+              long sent = 0;
+              do {
                 writer.send(BURST);
-              }
-              return true;
+                sent += BURST;
+                long due = startedAt + TimeUnit.SECONDS.toNanos(sent) / RATE;
+                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
+              } while (!done.get());
+              return sent * 1e9 / (System.nanoTime() - startedAt);
             });
     new Thread(writing, "steady-writes").start();
     try {
@@ -40,6 +43,6 @@ public final class SteadyWrites {
     } finally {
       done.set(true);
     }
-    Futures.getUnchecked(writing);
+    FixedRate.require("steady writes", Futures.getUnchecked(writing), RATE);
   }
 }

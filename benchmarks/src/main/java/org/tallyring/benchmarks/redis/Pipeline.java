@@ -66,8 +66,7 @@ final class Pipeline implements AutoCloseable {
   }
 
   /** Sends an increment, first waiting for replies if the pipeline is full. */
-  void send(byte[] member, int rank, long event, long dueNanos, boolean isSampled)
-      throws IOException {
+  void send(byte[] member, int rank, long dueNanos, boolean isSampled) throws IOException {
     if (isFull()) {
       awaitAtMost(due.length / 2);
     }
@@ -76,7 +75,7 @@ final class Pipeline implements AutoCloseable {
     ranks[slot] = rank;
     sampled[slot] = isSampled;
     sent++;
-    connection.write(template.with(member, event));
+    connection.write(template.with(member));
     if (replicated && isFull()) {
       // Requested now, so that the connections of one thread wait concurrently.
       requestReplication();

@@ -51,7 +51,7 @@ final class RedisTarget implements Target {
     RespConnection control = server.connect();
     RedisTarget target =
         new RedisTarget(server, control, keys, scenario.style() == CallStyle.WAITING);
-    String hash = control.call("SCRIPT", "LOAD", scenario.recipe().script());
+    String hash = control.call("SCRIPT", "LOAD", Recipe.SCRIPT);
     for (int i = 0; i < connections; i++) {
       target.pipelines.add(
           new Pipeline(
@@ -112,13 +112,11 @@ final class RedisTarget implements Target {
   private final class PipelineProducer implements Producer {
 
     private final List<Pipeline> assigned;
-    private long event;
+
     private int next;
 
     PipelineProducer(int sender, List<Pipeline> assigned) {
       this.assigned = assigned;
-      // Gives each sender a disjoint range of event numbers.
-      event = (long) sender << Integer.SIZE;
     }
 
     @Override
@@ -126,7 +124,7 @@ final class RedisTarget implements Target {
       Pipeline pipeline = assigned.get(next);
       next = next + 1 == assigned.size() ? 0 : next + 1;
       try {
-        pipeline.send(members[rank], rank, event++, dueNanos, sampled || waits);
+        pipeline.send(members[rank], rank, dueNanos, sampled || waits);
         if (waits) {
           pipeline.awaitAtMost(0);
         }

@@ -3,7 +3,6 @@ package org.tallyring.benchmarks.redis;
 import java.io.IOException;
 import java.util.List;
 import org.tallyring.benchmarks.process.Endpoint;
-import org.tallyring.benchmarks.redis.RedisServer.Fsync;
 import org.tallyring.load.CallStyle;
 import org.tallyring.load.Clock;
 import org.tallyring.load.Destination;
@@ -13,40 +12,32 @@ import org.tallyring.load.LoadRun;
 import org.tallyring.load.LoadWatcher;
 import org.tallyring.load.Outcomes;
 
-/** Pairs a Tallyring call style with the Redis recipe and fsync policy that it is compared with. */
+/** Pairs a Tallyring call style with the Redis recipe that it is compared with. */
 public enum Scenario {
-  /** Client library streams against pipelined ZINCRBYs, whose last second can be lost. */
-  PIPELINED_EVERYSEC(Recipe.SORTED_SETS, Fsync.EVERYSEC, CallStyle.PIPELINED),
+
   /** Client library streams against pipelined ZINCRBYs, fsynced before the acknowledgement. */
-  PIPELINED_ALWAYS(Recipe.SORTED_SETS, Fsync.ALWAYS, CallStyle.PIPELINED),
-  /** The same with a script that deduplicates events, as producer sessions do in Tallyring. */
-  IDEMPOTENT_ALWAYS(Recipe.IDEMPOTENT, Fsync.ALWAYS, CallStyle.PIPELINED),
+  PIPELINED_ALWAYS(Recipe.SORTED_SETS, CallStyle.PIPELINED),
+
   /** One increment per call, and one call in flight per connection. */
-  UNARY_EVERYSEC(Recipe.SORTED_SETS, Fsync.EVERYSEC, CallStyle.UNARY),
-  /** The same, on disk before the acknowledgement. */
-  UNARY_ALWAYS(Recipe.SORTED_SETS, Fsync.ALWAYS, CallStyle.UNARY),
+  UNARY_ALWAYS(Recipe.SORTED_SETS, CallStyle.UNARY),
   /** Threads that each wait for their acknowledgement; in Redis, one script call. */
-  CALLERS_ALWAYS(Recipe.SCRIPTED, Fsync.ALWAYS, CallStyle.WAITING);
+  CALLERS_ALWAYS(Recipe.SCRIPTED, CallStyle.WAITING);
 
   /** Deep enough to hide network and disk latency. */
   private static final int PIPELINE_DEPTH = 1_000;
 
   private final Recipe recipe;
-  private final Fsync fsync;
+
   private final CallStyle style;
 
-  Scenario(Recipe recipe, Fsync fsync, CallStyle style) {
+  Scenario(Recipe recipe, CallStyle style) {
     this.recipe = recipe;
-    this.fsync = fsync;
+
     this.style = style;
   }
 
   Recipe recipe() {
     return recipe;
-  }
-
-  Fsync fsync() {
-    return fsync;
   }
 
   CallStyle style() {

@@ -1,4 +1,4 @@
-/** Sends the same load to Redis and to Tallyring, and compares throughput and latency. */
+/** Sends the loads of the other packages to Redis. */
 @NullMarked
 package org.tallyring.benchmarks.redis;
 

@@ -72,7 +72,6 @@ final class ScalingCluster implements AutoCloseable {
   private final Options options;
   private final Path directory;
   private final GeneratedCluster servers;
-  private volatile boolean keepLogs = true;
 
   /**
    * Starts nothing yet.
@@ -179,15 +178,10 @@ final class ScalingCluster implements AutoCloseable {
     return directory.resolve("files").resolve(name);
   }
 
-  /** Lets {@link #close} delete the logs too. */
-  void discardLogs() {
-    keepLogs = false;
-  }
-
   @Override
   public synchronized void close() {
     servers.close();
-    if (delete(keepLogs ? file("") : directory) && keepLogs) {
+    if (delete(file(""))) {
       System.err.println("the logs are in " + directory);
     }
   }

@@ -1,4 +1,4 @@
-/** Measures how a cluster of separate processes scales with its shards and its keys. */
+/** Measures how a cluster of separate processes scales with its keys. */
 @NullMarked
 package org.tallyring.benchmarks.scaling;
 

@@ -26,7 +26,7 @@ final class ReportTest {
   void theTableHasMediansRatiosAndTheLargestSpread() {
     assertThat(new Report("Setup.", List.of(WRITES, READS)).markdown().lines().skip(2))
         .containsExactly(
-            "| Writes | 200/s | 2,000/s | 0.1 | 1,230,000/s | 12,300/s | 100 |",
+            "| Writes | 200/s | 2,000/s | 0.1 | 1,200,000/s | 12,000/s | 100 |",
             "| Reads | 12 ms |  |  | 0.65 ms |  |  |",
             "",
             "Setup. The runs of one throughput figure differ by a factor of up to 9.0.");

@@ -73,7 +73,7 @@ final class PipelineTest {
                             RespConnection.encode("ZINCRBY", set, "1", ZipfKeys.key(1)), US_ASCII))
                 .toList());
 
-    pipeline.send(MEMBER, 1, 0, 0, false);
+    pipeline.send(MEMBER, 1, 0, false);
     pipeline.idle();
 
     assertThat(received(expected.length())).isEqualTo(expected);
@@ -84,24 +84,22 @@ final class PipelineTest {
   }
 
   @Test
-  void passesTheEventIdToTheIdempotentScript() throws IOException {
-    Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 10);
+  void passesTheSetsAndTheMemberToTheScript() throws IOException {
+    Pipeline pipeline = pipeline(Recipe.SCRIPTED, 10);
     String expected =
         new String(
             RespConnection.encode(
                 "EVALSHA",
                 "hash",
-                "5",
+                "4",
                 Recipe.SETS.get(0),
                 Recipe.SETS.get(1),
                 Recipe.SETS.get(2),
                 Recipe.SETS.get(3),
-                "event:00000000000000ff",
-                ZipfKeys.key(1),
-                "3600"),
+                ZipfKeys.key(1)),
             US_ASCII);
 
-    pipeline.send(MEMBER, 1, 255, 0, false);
+    pipeline.send(MEMBER, 1, 0, false);
     pipeline.idle();
 
     assertThat(received(expected.length())).isEqualTo(expected);
@@ -112,14 +110,14 @@ final class PipelineTest {
 
   @Test
   void sendBlocksWhileThePipelineIsFull() throws Exception {
-    Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 1);
-    pipeline.send(MEMBER, 1, 0, 0, false);
+    Pipeline pipeline = pipeline(Recipe.SCRIPTED, 1);
+    pipeline.send(MEMBER, 1, 0, false);
 
     CompletableFuture<Void> second =
         CompletableFuture.runAsync(
             () -> {
               try {
-                pipeline.send(MEMBER, 1, 1, 0, false);
+                pipeline.send(MEMBER, 1, 0, false);
               } catch (IOException e) {
                 throw new IllegalStateException(e);
               }
@@ -132,8 +130,8 @@ final class PipelineTest {
 
   @Test
   void anErrorIsCountedByItsReasonAndNotAcknowledged() throws IOException {
-    Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 10);
-    pipeline.send(MEMBER, 1, 0, 0, false);
+    Pipeline pipeline = pipeline(Recipe.SCRIPTED, 10);
+    pipeline.send(MEMBER, 1, 0, false);
 
     sendReplies("-OOM command not allowed\r\n");
     pipeline.awaitAtMost(0);
@@ -148,7 +146,7 @@ final class PipelineTest {
         new Pipeline(connection, Recipe.SCRIPTED, "hash", 2, true, outcomes, acknowledged);
     sendReplies(":1\r\n:1\r\n:2\r\n*2\r\n:1\r\n:2\r\n:1\r\n:1\r\n-ERR unknown command\r\n");
     for (int event = 0; event < 3; event++) {
-      pipeline.send(MEMBER, 1, event, 0, false);
+      pipeline.send(MEMBER, 1, 0, false);
     }
     pipeline.idle();
 
@@ -158,8 +156,8 @@ final class PipelineTest {
 
   @Test
   void failsWhenTheConnectionIsClosed() throws IOException {
-    Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 10);
-    pipeline.send(MEMBER, 1, 0, 0, false);
+    Pipeline pipeline = pipeline(Recipe.SCRIPTED, 10);
+    pipeline.send(MEMBER, 1, 0, false);
     pipeline.idle();
     redis.close();
 
