@@ -148,7 +148,6 @@
     <kubernetes-model.version>7.5.2</kubernetes-model.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <jmh.version>1.37</jmh.version>
     <jqwik.version>1.9.3</jqwik.version>
     <axe-playwright.version>4.11.3</axe-playwright.version>
     <!-- The one that axe-playwright is written for. -->
@@ -236,6 +235,16 @@
     <!-- Unit tests provoke errors, so their logs go to files next to the reports. -->
     <test.quiet>true</test.quiet>
     <test.skipUnit>${skipTests}</test.skipUnit>
+    <!-- Surefire can only require a selected test in every module. This checks the whole build, in its last module. -->
+    <test.selection.check>
+      root = new File("${maven.multiModuleProjectDirectory}");
+      modules = "${session.projects}";
+      module = "${project}";
+      tier = "${tally.tier}";
+      startMillis = ${session.request.startTime.time}L;
+      source(root + "/.mvn/selected-tests.bsh");
+      haveRun
+    </test.selection.check>
   </properties>
 
   <dependencyManagement>
@@ -1046,11 +1055,6 @@
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
       </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
-      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -1431,6 +1435,28 @@
       </properties>
     </profile>
     <profile>
+      <!-- The pure code, the models and the simulation, for `mvn test -Pquick -pl shard-server -am`. -->
+      <id>quick</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <includes combine.self="override">
+                <include>org/tallyring/topology/**/*Test.java</include>
+                <include>org/tallyring/query/**/*Test.java</include>
+                <include>org/tallyring/aggregator/merge/*Test.java</include>
+                <include>org/tallyring/shardserver/engine/**/*Test.java</include>
+                <include>**/*ModelTest.java</include>
+                <include>**/*SimulationTest.java</include>
+              </includes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- -Dtest=NAME runs nothing else, and finds the class in any tier. -->
       <id>named-tests</id>
       <activation>
@@ -1444,6 +1470,32 @@
         <skipITs>true</skipITs>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>named-tests</id>
+                <phase>test</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <skip>${skipTests}</skip>
+                  <rules>
+                    <evaluateBeanshell>
+                      <condition>${test.selection.check}("${test}")</condition>
+                      <message>-Dtest=${test}: a name has matched no test. Check its spelling, and the modules in -pl</message>
+                    </evaluateBeanshell>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- -Dit.test=NAME runs nothing else, and finds the class in any tier. -->
@@ -1461,6 +1513,32 @@
         <skipITs>false</skipITs>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>named-system-tests</id>
+                <phase>post-integration-test</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <skip>${skipTests}</skip>
+                  <rules>
+                    <evaluateBeanshell>
+                      <condition>${test.selection.check}("${it.test}")</condition>
+                      <message>-Dit.test=${it.test}: a name has matched no test. Check its spelling, and the modules in -pl</message>
+                    </evaluateBeanshell>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- All tiers at full size with a fresh seed, and the runs that are too long for CI. It overrides the profiles above. -->
