@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.query.RankingPublisher.MAX_EAGER_NAMESPACES;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -149,13 +150,18 @@ final class RankingSelectionTest {
 
   private void recordLongKeys(String name, int rangeId) {
     KeyHash hash = new KeyHash(name);
-    RecordRequest.Builder clicks = RecordRequest.newBuilder().setNamespace(name);
-    IntStream.iterate(0, i -> i + 1)
-        .mapToObj(i -> ByteString.copyFromUtf8("%2048d".formatted(i).replace(' ', 'k')))
-        .filter(key -> ShardCluster.TABLE.rangeOf(hash.hash(key.toByteArray())) == rangeId)
-        .limit(1_000)
-        .forEach(key -> clicks.addIncrementsBuilder().setKey(key).setMetric("clicks"));
-    CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(clicks.build());
+    List<ByteString> keys =
+        IntStream.iterate(0, i -> i + 1)
+            .mapToObj(i -> ByteString.copyFromUtf8("%2048d".formatted(i).replace(' ', 'k')))
+            .filter(key -> ShardCluster.TABLE.rangeOf(hash.hash(key.toByteArray())) == rangeId)
+            .limit(1_000)
+            .toList();
+    // A range accepts 1 MiB per batch.
+    for (List<ByteString> batch : Lists.partition(keys, 500)) {
+      RecordRequest.Builder clicks = RecordRequest.newBuilder().setNamespace(name);
+      batch.forEach(key -> clicks.addIncrementsBuilder().setKey(key).setMetric("clicks"));
+      CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(clicks.build());
+    }
   }
 
   private static CollectTopKRequest.Builder selecting(long... uids) {
