@@ -41,7 +41,7 @@ public final class ShardCalls {
 
   /**
    * Above a shard's largest responses. A scan returns up to 100,000 keys of 2,048 bytes, which are
-   * 195 MiB, and a shard spreads the rankings of its ranges over several polls.
+   * 195 MiB, and a shard truncates its published rankings to 192 MiB.
    */
   private static final int MAX_RESPONSE_BYTES = 256 << 20;
 

@@ -78,6 +78,9 @@ public final class StateMemory {
    */
   private static final int PUBLISHED_DIVISOR = 32;
 
+  /** A shard sends all its rankings in one response, of which an aggregator accepts 256 MiB. */
+  private static final long MAX_PUBLISHED_BYTES = 192L << 20;
+
   /** The heap divisor for snapshots that await storage. */
   private static final int SNAPSHOTS_DIVISOR = 32;
 
@@ -212,7 +215,7 @@ public final class StateMemory {
    * standalone process, holds each once, and a second time while it is in flight.
    */
   public long publishedBytes() {
-    return heap.bytes() / PUBLISHED_DIVISOR;
+    return Math.min(heap.bytes() / PUBLISHED_DIVISOR, MAX_PUBLISHED_BYTES);
   }
 
   /** The size at which the head of each range that is held should be flushed. */

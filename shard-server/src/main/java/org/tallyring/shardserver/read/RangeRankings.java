@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -28,13 +27,6 @@ import org.tallyring.topology.window.RankingKey;
 public final class RangeRankings {
 
   private static final Duration MAX_POLL_TIMEOUT = Duration.ofSeconds(10);
-
-  /**
-   * Once the ranges that are new to the caller have reached this size, the others wait for its next
-   * poll. Without floors, each has 1,000 keys per window and metric, which is up to 2 MiB. The
-   * caller accepts 256 MiB, and would never get a larger response.
-   */
-  static final int NEW_RANGE_BYTES = 64 << 20;
 
   private final String shardId;
   private final ShardRanges ranges;
@@ -178,23 +170,17 @@ public final class RangeRankings {
             .setSelective(floors.selected() != null);
     Set<Long> uids = uidsOf(floors.selected());
     Set<Long> covered = new HashSet<>(uids);
-    AtomicLong newBytes = new AtomicLong();
     return RangeFanOut.fromEach(
         ranges.all(),
         range -> range.published(floors, uids),
         (range, published) -> {
-          RangeVersion version = known.get(range.rangeId());
-          if (version == null && newBytes.get() >= NEW_RANGE_BYTES) {
-            return;
-          }
-          CollectedRange collected =
-              RankingMessages.collected(
-                  range.rangeId(), published.epoch(), published.rankings(), version);
-          if (version == null) {
-            newBytes.addAndGet(collected.getSerializedSize());
-          }
           covered.retainAll(published.covered());
-          response.addRanges(collected);
+          response.addRanges(
+              RankingMessages.collected(
+                  range.rangeId(),
+                  published.epoch(),
+                  published.rankings(),
+                  known.get(range.rangeId())));
         },
         () -> response.setCovered(CoveredNamespaces.newBuilder().addAllUids(covered)).build());
   }

@@ -92,7 +92,7 @@ public final class ShardCluster {
   /** 2024-02-29T12:30:00Z. */
   static final long NOW = 1_709_209_800_000L;
 
-  public static final RangeTable TABLE = new RangeTable(4);
+  static final RangeTable TABLE = new RangeTable(4);
 
   /**
    * Its revision is no newer than that of a range without definitions, so only batches are

@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.query.RankingPublisher.MAX_EAGER_NAMESPACES;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 
-import com.google.common.collect.Lists;
-import com.google.protobuf.ByteString;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +17,6 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
 import org.tallyring.shardserver.grpc.ShardCluster;
-import org.tallyring.topology.hash.KeyHash;
 
 /** Counts the rankings that a shard builds. A request without known versions returns them all. */
 final class RankingSelectionTest {
@@ -129,39 +125,6 @@ final class RankingSelectionTest {
 
     cluster.pass(RankingSelection.LIFETIME);
     assertThat(uids(collect(selecting()))).isEmpty();
-  }
-
-  @Test
-  void rangesWithLongKeysArriveInSeveralResponses() {
-    int namespaces = RangeRankings.NEW_RANGE_BYTES / (WINDOWS * 1_000 * 2_048) + 1;
-    fillNamespaces(namespaces + 1);
-    for (int uid = 2; uid <= namespaces + 1; uid++) {
-      recordLongKeys("tenant-" + uid, 0);
-      recordLongKeys("tenant-" + uid, 1);
-    }
-    cluster.pass(RankingSelection.LIFETIME);
-
-    CollectTopKRequest.Builder request = CollectTopKRequest.newBuilder();
-    CollectTopKResponse first = collect(request);
-    assertThat(first.getRangesCount()).isEqualTo(1);
-    assertThat(collect(request.addKnown(first.getRanges(0).getVersion())).getRangesCount())
-        .isEqualTo(2);
-  }
-
-  private void recordLongKeys(String name, int rangeId) {
-    KeyHash hash = new KeyHash(name);
-    List<ByteString> keys =
-        IntStream.iterate(0, i -> i + 1)
-            .mapToObj(i -> ByteString.copyFromUtf8("%2048d".formatted(i).replace(' ', 'k')))
-            .filter(key -> ShardCluster.TABLE.rangeOf(hash.hash(key.toByteArray())) == rangeId)
-            .limit(1_000)
-            .toList();
-    // A range accepts 1 MiB per batch.
-    for (List<ByteString> batch : Lists.partition(keys, 500)) {
-      RecordRequest.Builder clicks = RecordRequest.newBuilder().setNamespace(name);
-      batch.forEach(key -> clicks.addIncrementsBuilder().setKey(key).setMetric("clicks"));
-      CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(clicks.build());
-    }
   }
 
   private static CollectTopKRequest.Builder selecting(long... uids) {
