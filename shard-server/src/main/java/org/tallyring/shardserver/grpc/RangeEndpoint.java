@@ -134,6 +134,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
         TellTimeResponse.newBuilder()
             .setNowMillis(clock.wall().millis())
             .setLacksCoordination(!coordinated.getAsBoolean())
+            .setPadding(request.getPadding())
             .build());
     call.onCompleted();
   }

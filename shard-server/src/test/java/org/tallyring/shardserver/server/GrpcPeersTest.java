@@ -65,6 +65,11 @@ final class GrpcPeersTest extends PeersContractTest {
   }
 
   @Test
+  void theResponseToAHeartbeatFillsAnEthernetFrameToo() {
+    assertThat(peers.heartbeat(peer()).join().getSerializedSize()).isGreaterThan(1_500);
+  }
+
+  @Test
   void aShardRejectsThePeersOfAnotherCluster() {
     assertThat(coordination.view().config().getId()).isNotEmpty();
     try (PeerChannels foreign =

@@ -1,9 +1,14 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.bookkeeper.client.api.LedgerEntries;
 import org.apache.bookkeeper.client.api.LedgerEntry;
 import org.apache.bookkeeper.client.api.ReadHandle;
@@ -35,6 +40,9 @@ final class ChunkedReader {
 
   /** The approximate size of one read of a replay. */
   static final int CHUNK_BYTES = 4 << 20;
+
+  /** Far longer than a read from a sound bookie, and less than half of BookKeeper's timeout. */
+  private static final Duration HEDGE_DELAY = Duration.ofSeconds(2);
 
   private final List<Stretch> chunks;
   private final Executor executor;
@@ -78,9 +86,37 @@ final class ChunkedReader {
     return Math.max(1, Math.min(MAX_ENTRIES_PER_CHUNK, chunkBytes / average));
   }
 
+  /**
+   * Reads a chunk, and repeats the read once if it stalls. BookKeeper tries another replica early
+   * only while a bookie has returned no entry of the read. So one that returns the small entries
+   * but not the large ones would cost the whole timeout. The second read prefers the other
+   * replicas.
+   */
   private CompletableFuture<LedgerEntries> request(int chunk) {
     Stretch stretch = chunks.get(chunk);
-    return stretch.ledger().readAsync(stretch.first(), stretch.last());
+    CompletableFuture<LedgerEntries> result = new CompletableFuture<>();
+    Supplier<CompletableFuture<Void>> read =
+        () ->
+            stretch
+                .ledger()
+                .readAsync(stretch.first(), stretch.last())
+                .thenAccept(
+                    entries -> {
+                      if (!result.complete(entries)) {
+                        entries.close();
+                      }
+                    });
+    var unused =
+        read.get()
+            .exceptionally(
+                failure -> {
+                  result.completeExceptionally(failure);
+                  return null;
+                })
+            .thenApply(ended -> false)
+            .completeOnTimeout(true, HEDGE_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+            .thenCompose(stalls -> stalls ? read.get() : completedFuture(null));
+    return result;
   }
 
   private void consume(int chunk, CompletableFuture<LedgerEntries> requested) {

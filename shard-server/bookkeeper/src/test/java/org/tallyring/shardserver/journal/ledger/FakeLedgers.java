@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.bookkeeper.client.LedgerMetadataBuilder;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.BookKeeper;
@@ -26,6 +27,9 @@ final class FakeLedgers {
 
   final Map<Long, Integer> readFailures = new HashMap<>();
   final Map<Long, Integer> openFailures = new HashMap<>();
+
+  /** The reads that get no response: the next one of each of these ledgers. */
+  final Set<Long> stalledOnce = ConcurrentHashMap.newKeySet();
 
   /** The ledgers that were opened and not closed since. */
   final Set<Long> open = new HashSet<>();
@@ -106,6 +110,9 @@ final class FakeLedgers {
   }
 
   private CompletableFuture<?> read(long ledgerId, long first, long last) {
+    if (stalledOnce.remove(ledgerId)) {
+      return new CompletableFuture<>();
+    }
     Integer failure = readFailures.get(ledgerId);
     if (failure != null) {
       return CompletableFuture.failedFuture(failed(failure));
