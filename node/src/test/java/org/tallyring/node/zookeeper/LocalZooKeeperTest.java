@@ -1,7 +1,10 @@
 package org.tallyring.node.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.zookeeper.CreateMode;
@@ -29,6 +32,22 @@ final class LocalZooKeeperTest {
       }
     }
     killed.close();
+  }
+
+  @Test
+  void reportsThatItCannotWriteItsLog(@TempDir Path data) throws Exception {
+    try (LocalZooKeeper server = start(data)) {
+      MoreFiles.deleteRecursively(data.resolve("version-2"), RecursiveDeleteOption.ALLOW_INSECURE);
+
+      // A new session is the first transaction.
+      ZooKeeper client = connect(server);
+      try {
+        await().until(() -> server.failure().isCompletedExceptionally());
+      } finally {
+        client.getTestable().injectSessionExpiration();
+        client.close();
+      }
+    }
   }
 
   private static LocalZooKeeper start(Path data) throws IOException {

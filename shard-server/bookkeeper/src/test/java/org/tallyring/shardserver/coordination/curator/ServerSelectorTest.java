@@ -4,10 +4,16 @@ import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.stats.NullStatsLogger;
 import org.apache.bookkeeper.zookeeper.BoundExponentialBackoffRetryPolicy;
@@ -18,6 +24,8 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.HostProvider;
+import org.apache.zookeeper.client.StaticHostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,12 +34,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.tallyring.shardserver.coordination.LocalZooKeeper;
 import org.tallyring.shardserver.coordination.SilencedLink;
+import org.tallyring.shardserver.coordination.curator.ServerProbe.Status;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 import org.tallyring.shardserver.journal.transport.ResilientMetadataDriver;
 import org.tallyring.testkit.Tier;
 
 /** Reaches one ZooKeeper server through two links, which stand for two servers of an ensemble. */
 @Tag(Tier.EXTENDED)
+@SuppressWarnings("try")
 final class ServerSelectorTest {
 
   /** ZooKeeper's own timeouts are fractions of this, and outlast the test. */
@@ -115,6 +125,90 @@ final class ServerSelectorTest {
       } finally {
         session.close();
       }
+    }
+  }
+
+  @Test
+  void aSessionPrefersTheFollowerInItsProcess(@TempDir Path directory) throws Exception {
+    // The registration outlives the test, so it has a name that no other test uses.
+    String name = "local-voter";
+    AtomicReference<Status> status = new AtomicReference<>(Status.FOLLOWING);
+    try (TestingServer server = LocalZooKeeper.start(directory);
+        SilencedLink local = new SilencedLink(server.getPort())) {
+      local.cut();
+      ServerProbe.addLocal(name, local.port(), status::get);
+      byte[] loopback = InetAddress.getLoopbackAddress().getAddress();
+      ServerSelector selector =
+          new ServerSelector(
+              new StaticHostProvider(
+                  List.of(
+                      InetSocketAddress.createUnresolved("remote-voter", server.getPort()),
+                      InetSocketAddress.createUnresolved(name, local.port())),
+                  host -> new InetAddress[] {InetAddress.getByAddress(host, loopback)}));
+
+      // It needs no probe, which the cut link would drop.
+      assertThat(selector.next(0).getPort()).isEqualTo(local.port());
+
+      status.set(Status.UNAVAILABLE);
+      assertThat(selector.next(0).getPort()).isEqualTo(server.getPort());
+    } finally {
+      status.set(Status.UNAVAILABLE);
+    }
+  }
+
+  @Test
+  void theClientsSleepBeforeAReconnectConsumesTheInterrupt(@TempDir Path directory)
+      throws Exception {
+    try (TestingServer server = LocalZooKeeper.start(directory, SESSION_MILLIS / 10)) {
+      InetSocketAddress address = new InetSocketAddress("127.0.0.1", server.getPort());
+      InterruptRecorder recorder =
+          new InterruptRecorder(
+              new ServerSelector(new StaticHostProvider(List.of(address, address))),
+              new CopyOnWriteArrayList<>());
+      try (ZooKeeper session =
+          new ZooKeeper(server.getConnectString(), SESSION_MILLIS, event -> {}, false, recorder)) {
+        await().until(() -> recorder.steps().contains("connected"));
+        recorder.steps().clear();
+
+        session.getTestable().closeSocket();
+        session.exists("/", false, (code, path, context, stat) -> {}, null);
+
+        await().until(() -> recorder.steps().size() >= 2);
+        assertThat(recorder.steps()).containsExactly("selected, interrupted", "connected");
+      }
+    }
+  }
+
+  /** Records whether the client's thread is interrupted after each step of a connection. */
+  private record InterruptRecorder(HostProvider selector, List<String> steps)
+      implements HostProvider {
+
+    private void add(String step) {
+      steps.add(Thread.currentThread().isInterrupted() ? step + ", interrupted" : step);
+    }
+
+    @Override
+    public InetSocketAddress next(long spinDelay) {
+      InetSocketAddress next = selector.next(spinDelay);
+      add("selected");
+      return next;
+    }
+
+    @Override
+    public void onConnected() {
+      selector.onConnected();
+      add("connected");
+    }
+
+    @Override
+    public int size() {
+      return selector.size();
+    }
+
+    @Override
+    public boolean updateServerList(
+        Collection<InetSocketAddress> addresses, InetSocketAddress current) {
+      return selector.updateServerList(addresses, current);
     }
   }
 
