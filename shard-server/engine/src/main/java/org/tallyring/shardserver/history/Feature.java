@@ -55,7 +55,9 @@ public enum Feature {
   PENDING_OUTAGES(8),
 
   /** Quotas between two dates. */
-  DATED_QUOTAS(9);
+  DATED_QUOTAS(9),
+  /** Of several restored copies of a keyless event id, the last one stays. */
+  LAST_RESTORED_ID(9);
 
   private final int format;
 

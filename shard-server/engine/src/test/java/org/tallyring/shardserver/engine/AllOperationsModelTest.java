@@ -20,6 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,12 @@ class AllOperationsModelTest {
   @Property
   void everyMixOfOperationsMatchesTheModel(@ForAll long seed) {
     new Run(seed).run();
+  }
+
+  /** Restores copies of a keyless id that have different times, with a flush between them. */
+  @Example
+  void aFlushDuringARestoreDoesNotDecideWhichCopyOfAnIdStays() {
+    new Run(-106978).run();
   }
 
   private static final class Run {

@@ -199,6 +199,13 @@ public final class EventIdTable {
     return true;
   }
 
+  /** Overwrites an id that is present. */
+  void replace(EventId id, int slot, long payload, int tick) {
+    long hash = EventIdSegment.hash(id, slot);
+    EventIdSegment segment = segmentForWriting(hash);
+    segment.set(segment.find(hash, id, slot), tick, payload);
+  }
+
   private void sweep(int steps) {
     int left = steps;
     // Removals in a finished segment are not charged; its capacity bounds them.

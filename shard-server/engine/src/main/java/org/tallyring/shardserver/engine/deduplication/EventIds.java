@@ -350,6 +350,11 @@ public final class EventIds {
     return head.restore(id, slot, payload, tick);
   }
 
+  /** Overwrites an id that {@link #restore} has found in the head. */
+  public void replace(EventId id, int slot, long payload, int tick) {
+    head.replace(id, slot, payload, tick);
+  }
+
   /** Restores a run that a snapshot references, as the newest run. */
   public void restore(HistoryFiles files, EventIdRunReference reference) {
     keyless |= reference.getKeyless();

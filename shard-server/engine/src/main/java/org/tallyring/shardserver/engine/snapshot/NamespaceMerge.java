@@ -19,6 +19,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -157,12 +158,14 @@ public final class NamespaceMerge {
       require(
           SnapshotReader.isSlotOfEventId(namespace, slot),
           "the snapshot has counts of an unknown key");
-      if (tick >= table.expiredBefore()) {
-        // An earlier restore may have copied keyless ids to every part.
-        require(
-            table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick)
-                || slot == EventIds.KEYLESS,
-            "the snapshot has a duplicate event id");
+      EventId id = EventId.of(ids, start, length);
+      if (tick >= table.expiredBefore() && !table.restore(id, slot, piece.getPayloads(i), tick)) {
+        // An earlier restore may have copied keyless ids to every part, where their times can have
+        // shifted. After a flush the last copy would win, so it must win without one too.
+        require(slot == EventIds.KEYLESS, "the snapshot has a duplicate event id");
+        if (namespace.history().has(Feature.LAST_RESTORED_ID)) {
+          table.replace(id, slot, piece.getPayloads(i), tick);
+        }
       }
       start += length;
     }
