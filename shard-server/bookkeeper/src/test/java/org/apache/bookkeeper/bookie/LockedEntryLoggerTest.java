@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.function.Predicate;
+import org.apache.bookkeeper.bookie.storage.EntryLogScanner;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.stats.NullStatsLogger;
 import org.apache.bookkeeper.util.DiskChecker;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,20 +27,7 @@ final class LockedEntryLoggerTest {
   @ValueSource(booleans = {false, true})
   void entriesStayReadableWhileAnotherThreadRolls(boolean checkpoint, @TempDir Path directory)
       throws Exception {
-    Files.createDirectory(directory.resolve("current"));
-    ServerConfiguration conf = new ServerConfiguration();
-    conf.setLedgerDirNames(new String[] {directory.toString()});
-    conf.setEntryLogFilePreAllocationEnabled(false);
-    var directories =
-        new LedgerDirsManager(conf, conf.getLedgerDirs(), new DiskChecker(0.99f, 0.99f));
-    try (DefaultEntryLogger logger =
-        new LockedEntryLogger(
-            entry -> true,
-            conf,
-            directories,
-            () -> {},
-            NullStatsLogger.INSTANCE,
-            UnpooledByteBufAllocator.DEFAULT)) {
+    try (DefaultEntryLogger logger = open(directory, entry -> true)) {
       long previous = logger.addEntry(1, entry(0));
       FutureTask<Boolean> rolls =
           new FutureTask<>(
@@ -62,6 +55,51 @@ final class LockedEntryLoggerTest {
         rolls.get();
       }
     }
+  }
+
+  @Test
+  void compactionDoesNotSeeADamagedEntry(@TempDir Path directory) throws Exception {
+    try (LockedEntryLogger logger = open(directory, stored -> !stored.equals(entry(1)))) {
+      for (long id = 0; id < 3; id++) {
+        logger.addEntry(1, entry(id));
+      }
+      logger.rollAt(0);
+      logger.flush();
+      List<Long> scanned = new ArrayList<>();
+
+      logger.scanEntryLog(
+          0,
+          new EntryLogScanner() {
+            @Override
+            public boolean accept(long ledgerId) {
+              return true;
+            }
+
+            @Override
+            public void process(long ledgerId, long offset, ByteBuf entry) {
+              scanned.add(entry.getLong(Long.BYTES));
+            }
+          });
+
+      assertThat(scanned).containsExactly(0L, 2L);
+    }
+  }
+
+  private static LockedEntryLogger open(Path directory, Predicate<ByteBuf> isIntact)
+      throws IOException {
+    Files.createDirectory(directory.resolve("current"));
+    ServerConfiguration conf = new ServerConfiguration();
+    conf.setLedgerDirNames(new String[] {directory.toString()});
+    conf.setEntryLogFilePreAllocationEnabled(false);
+    var directories =
+        new LedgerDirsManager(conf, conf.getLedgerDirs(), new DiskChecker(0.99f, 0.99f));
+    return new LockedEntryLogger(
+        isIntact,
+        conf,
+        directories,
+        () -> {},
+        NullStatsLogger.INSTANCE,
+        UnpooledByteBufAllocator.DEFAULT);
   }
 
   private static ByteBuf entry(long id) {

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.journal;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Iterables;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -19,7 +21,9 @@ import org.apache.bookkeeper.client.LedgerFragment;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.client.ReroutedBookKeeper;
 import org.apache.bookkeeper.conf.ClientConfiguration;
+import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.replication.Auditor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -155,6 +159,29 @@ final class RepairRoomTest {
                   found -> found.storedBytes() > 0);
 
       assertThat(disk.directory()).isEqualTo(directory.resolve("a").toString());
+    }
+  }
+
+  @Test
+  void theClientOfAutoRecoveryAvoidsAnAlmostFullBookie() throws Exception {
+    cluster.startAlmostFullBookie("c");
+    ServerConfiguration conf = new ServerConfiguration();
+    conf.setMetadataServiceUri(BookKeeperClient.metadataUri(cluster.settings().zooKeeper()));
+    conf.setProperty("ensemblePlacementPolicy", ZonePlacement.class.getName());
+
+    Method connect =
+        Auditor.class.getDeclaredMethod("createBookKeeperClient", ServerConfiguration.class);
+    connect.setAccessible(true);
+
+    try (BookKeeper client = (BookKeeper) requireNonNull(connect.invoke(null, conf))) {
+      await()
+          .untilAsserted(
+              () -> {
+                for (int i = 0; i < 20; i++) {
+                  assertThat(write(client, 0, 0).getLedgerMetadata().getEnsembleAt(0))
+                      .doesNotContain(BookieId.parse("c"));
+                }
+              });
     }
   }
 }

@@ -2,8 +2,11 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.tallyring.shardserver.disk.DiskSpace.AUTOMATIC_RESERVE;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -22,6 +25,7 @@ import org.tallyring.testkit.Tier;
 
 /** Checks that direct writes are visible to other clients and respect fencing. */
 @Tag(Tier.EXTENDED)
+@SuppressWarnings("try") // BookKeeper declares InterruptedException on close.
 final class InProcessBookieClientTest {
 
   private static final byte[] PASSWORD = {};
@@ -78,6 +82,23 @@ final class InProcessBookieClientTest {
       }
       assertThatThrownBy(() -> ledger.addEntry(small)).isInstanceOf(BKLedgerFencedException.class);
       assertThat(sent).as("sent, for BookKeeper to say why it is refused").hasValue(2);
+    }
+  }
+
+  @Test
+  void aDirectWriteLeavesTheBuffersToTheCaller() throws Exception {
+    try (LocalBookies cluster = new LocalBookies(directory);
+        JournalBookie bookie = cluster.startBookie("near");
+        BookKeeper client = BookKeeperClient.connect(cluster.settings(), bookie::inProcessClient)) {
+      LedgerHandle ledger = client.createLedger(1, 1, 1, DigestType.CRC32C, PASSWORD);
+      // BookKeeper would copy an entry of less than 16 KiB.
+      ByteBuf payload = Unpooled.directBuffer().writeZero(32 << 10).retain();
+
+      // BookKeeper takes one of the two references.
+      ledger.appendAsync(payload).get();
+
+      await().untilAsserted(() -> assertThat(payload.refCnt()).isOne());
+      payload.release();
     }
   }
 }
