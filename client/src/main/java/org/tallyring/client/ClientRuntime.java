@@ -34,6 +34,14 @@ import org.tallyring.proto.v1.ErrorReason;
  * <p>If a task of the loop throws or its thread dies, the client stops for good, and fails all its
  * work. Sequence numbers may then be inconsistent, so continuing could lose increments silently.
  * Thread-safe.
+ *
+ * <p>After such a stop, an increment that was sent fails as in doubt, and all others with INTERNAL.
+ * If the loop is only blocked, for example by a log appender, increments get no outcome until it
+ * resumes, but reads, quota calls and health checks still end shortly after their timeout.
+ *
+ * <p>Closing waits for the client's threads, so that an application server can unload the class
+ * loader. It waits at most 1 s more for a thread that is blocked in a callback or a DNS lookup.
+ * Netty's shared {@code globalEventExecutor} ends about 1 s later.
  */
 final class ClientRuntime implements AutoCloseable {
 

@@ -8,6 +8,10 @@ import org.tallyring.proto.v1.RangeOwnership;
 /**
  * The result of {@link TallyringClient#health()}.
  *
+ * <p>The state is also degraded if this client's increments for a range have waited 3 s without any
+ * acknowledgement, or if the responding shard is disconnected from ZooKeeper. It is down if the
+ * client has stopped after an internal error.
+ *
  * @param state the overall status
  * @param rangesServed the number of ranges that serve reads and accept the writes of this client
  * @param rangesTotal the number of ranges in the cluster; 0 if no server responded

@@ -26,6 +26,14 @@ import org.tallyring.topology.name.EventIdRules;
  *
  * <p>It is validated when it is recorded. Only a string that cannot be encoded is rejected
  * immediately: one with an unpaired surrogate, or an invalid event id.
+ *
+ * <p>Without an event time, it counts at the time of the call, within about 100 ms. The client
+ * sends its age, and the shard subtracts that from its own clock.
+ *
+ * <p>For a {@code max} or {@code min} metric, fire-and-forget recording skips a value if its batch
+ * has one at least as good for the same key and labels, unless it has an event time, an event id or
+ * a user. The skipped value shares the outcome of the better one, and is absent from the journal
+ * and from the servers' counters.
  */
 public final class Increment {
 

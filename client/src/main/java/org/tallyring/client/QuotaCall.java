@@ -17,7 +17,13 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RowCount;
 
-/** One increment with a quota, from its recording to its result. */
+/**
+ * One increment with a quota, from its recording to its result.
+ *
+ * <p>A call that times out or is cancelled before its first attempt is never sent. After that
+ * attempt, its failure is in doubt. A token that is invalid from the start throws, even if the
+ * quota fails open.
+ */
 final class QuotaCall {
 
   /** Failures that are not retryable, but are no error of the caller either. */

@@ -26,6 +26,16 @@ import org.tallyring.topology.window.WindowLevel;
  * <p>Create one client per process and namespace, and reuse it. It owns connections, threads, and
  * the producer sessions that make retries idempotent. It can be created before the cluster is up,
  * and reconnects after server restarts.
+ *
+ * <p>Concurrent small reads share one message, and each keeps its own deadline and error. That
+ * applies to counts of up to 8 keys, and to ranks with up to 10 neighbors and without groups or
+ * steps. An attempt to read times out after 10 seconds, and is retried until the deadline.
+ *
+ * <p>The callbacks of futures run one at a time. Each blocked callback occupies a thread, so use
+ * your own executor if many of them block. An exception from a callback or a listener is logged,
+ * and does not stop the client.
+ *
+ * <p>On the module path, also require {@code jdk.unsupported}, or Netty avoids direct buffers.
  */
 public final class TallyringClient implements AutoCloseable {
 

@@ -23,6 +23,10 @@ import org.tallyring.client.loop.EventLoop;
  * <p>It distinguishes a silent server from a slow call by probes, which are health checks on the
  * call's own connection. gRPC's keepalive cannot, because it pings at most every 10 s. Probes are
  * sent only while a call waits or a server is avoided. Confined to the loop.
+ *
+ * <p>The client leaves a shard after about 0.1 s if it refuses connections or its name does not
+ * resolve, after 0.5 s if it has never responded, and after 1.5 s if it stops responding. It
+ * returns once the shard has responded for {@link #PROBATION}, and logs both switches.
  */
 public final class Reachability {
 

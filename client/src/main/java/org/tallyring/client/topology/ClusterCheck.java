@@ -28,6 +28,9 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
  *
  * <p>A channel reconnects without notice. Call credentials are the only hook of gRPC that knows the
  * connection of a call, and can delay the call. Thread-safe.
+ *
+ * <p>Addresses pass between clusters, as when Kubernetes reuses those of pods. The check costs one
+ * round trip per connection. Aggregators make it too, with their seeds as the configured servers.
  */
 final class ClusterCheck implements ClientInterceptor {
 

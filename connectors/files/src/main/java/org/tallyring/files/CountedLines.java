@@ -25,6 +25,10 @@ import org.tallyring.mapping.RowHandler;
  * <p>A legacy position has the end of the line as its offset, no flag, and the row's index in the
  * line. An undo must reproduce every position, so the later rows of such a file go to a second
  * part, which leaves the boundary between the two encodings visible. Not thread-safe.
+ *
+ * <p>The checksum misses one change in 524,288. A last line without a line ending counts, unless
+ * the file is followed, or grows during the import or within 2 s of its last change. Adding the
+ * line ending later changes nothing. Adding text makes it a changed file, except in an access log.
  */
 final class CountedLines {
 

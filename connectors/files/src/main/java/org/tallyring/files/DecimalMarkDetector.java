@@ -25,6 +25,10 @@ import org.tallyring.topology.name.MetricSpelling;
 /**
  * Decides how the ambiguous numbers of one file are read, such as {@code 1.250}. A column follows
  * its own unambiguous cells, or else those of the other columns of numbers. Not thread-safe.
+ *
+ * <p>Rows that the conditions skip are no evidence. Without evidence, {@code 1.250} has a decimal
+ * point if it is the whole amount of a metric with a scale of 3 or more. A stream has only that
+ * rule, and loses it once a decimal comma has appeared. A given mark saves this pass over the file.
  */
 final class DecimalMarkDetector implements RowHandler {
 

@@ -27,6 +27,9 @@ import org.tallyring.mapping.TextNormalizer;
 /**
  * Detects a file's format, encoding and delimiter from its head. Command-line options take
  * precedence.
+ *
+ * <p>The head is the first 64 KiB, or the first 100 ms of a slow pipe. A problem that appears later
+ * rejects only the affected rows.
  */
 final class FileFormatDetector {
 

@@ -6,7 +6,12 @@ import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.time.TimeFormat;
 
-/** Searches files for a row that is older than a cutoff. Not thread-safe. */
+/**
+ * Searches files for a row that is older than a cutoff. Not thread-safe.
+ *
+ * <p>It costs an import with {@code --create} an extra pass. Of a followed file, or a pipe into an
+ * existing namespace, only the first 64 KiB are searched.
+ */
 final class OldRowFinder implements RowHandler {
 
   private final long cutoffMillis;

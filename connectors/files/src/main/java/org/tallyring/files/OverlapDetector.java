@@ -22,6 +22,9 @@ import org.tallyring.mapping.RowHandler;
  * first row. Two adjacent positions give the length and the checksum of the segment between two of
  * its last lines. Either is evidence only if it occurs once in the new file, because otherwise
  * distinct events have equal lines. Not thread-safe.
+ *
+ * <p>The last rows of an earlier file are therefore found only if their keys are spread over at
+ * least three or four ranges.
  */
 final class OverlapDetector {
 

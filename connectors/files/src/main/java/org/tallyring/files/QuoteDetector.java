@@ -16,6 +16,12 @@ import org.tallyring.files.LineSource.Line;
  * Decides whether double quotes enclose the fields of a file. Spreadsheets quote tab-separated
  * fields, but most programs do not, and then two stray quotes would merge all rows between them.
  * Not thread-safe.
+ *
+ * <p>Quotes enclose fields if they surround a column name, a delimiter, a line break or a doubled
+ * quote. They are ordinary if the quoting is malformed or would merge complete rows. Evidence of
+ * both stops the import, if a row depends on it. Without either, they enclose fields unless one has
+ * a bare quote, as in {@code 27"}. Of a stream only the head is scanned: later quotes never merge
+ * complete rows, and an ambiguous row is rejected.
  */
 final class QuoteDetector {
 

@@ -29,6 +29,14 @@ import org.tallyring.mapping.RowHandler;
 /**
  * Compares the files of an import with what their source has counted, before anything is recorded,
  * and decides which of them resume an earlier file. Not thread-safe.
+ *
+ * <p>A table, or JSON with times, is identified by its header and first row. Any other file is
+ * identified by up to 64 KiB that it had at its first import. So are access logs, followed files,
+ * files with event ids, and new files of one import that have the same first row.
+ *
+ * <p>A file that ends before its last counted line is a conflict, unless the longer one is an input
+ * too or its name is a rotated one. The counted part of a pipe is copied to a temporary file for
+ * the comparison.
  */
 final class SourceCheck {
 

@@ -21,6 +21,15 @@ import org.tallyring.mapping.TextNormalizer;
  *
  * <p>Only leading totals depend on later data rows, so a file that grows keeps its other decisions.
  * Not thread-safe.
+ *
+ * <p>A certain or likely name needs an amount within 2% of the sum, and a likely one at least two
+ * rows unless it follows a total. Neither needs a match if its key is empty or {@code --}. A
+ * possible name, or one that has lacked its sum before, needs the exact sum, of at least 100. A row
+ * that lacks a cell which all rows above it have is one step more certain.
+ *
+ * <p>A source cannot wait for the rest of a growing file. So it skips a certain name at the end
+ * without a match, and a leading total of a stream only with {@code --total-rows skip}. That option
+ * skips certain and likely names, so a leading {@code Service total} needs {@code --where}.
  */
 final class TotalRows implements RowHandler {
 

@@ -16,6 +16,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Distributes the amounts of a record over the rows that its list yields, so that the total of an
  * order does not count once per line. Not thread-safe.
+ *
+ * <p>An outer amount counts once per record, even with an empty list, if the key, metric, time,
+ * user and labels are outer too. It counts for each element if no amount is in the list. Otherwise
+ * a second element is an error.
+ *
+ * <p>With an outer event id, further elements of one key get the ids {@code ID#2}, {@code ID#3} and
+ * so on. So a redelivered record counts once if its elements keep their order.
  */
 public final class ListAmounts {
 

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * 1.250,50 EUR} or {@code ($19.99)}. A duration such as {@code 02:09:10} or {@code 06:48.0} is its
  * seconds.
  *
+ * <p>{@code 09:10} is not a number, because it may start with minutes or with hours. Nor is a yen
+ * amount with a trailing dash, which may not be a minus.
+ *
  * @param value the number if its decimal mark is {@code mark}
  * @param mark null if it reads the same with both marks
  * @param isAmbiguous whether the mark may be a grouping separator instead, as in {@code 1.250}

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A condition of {@code --where} that a row must meet to be counted.
  *
+ * <p>A numeric comparison accepts every {@link Quantity}. It skips a row whose cell is empty or a
+ * dash, and rejects one with other text.
+ *
  * @param option the option with its value as it was given, for messages
  * @param column the column that is compared
  * @param operator how it is compared

@@ -4,7 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 import ua_parser.Parser;
 
-/** Recognizes crawlers by their user agent, with the rules of uap-core. Not thread-safe. */
+/**
+ * Recognizes crawlers by their user agent, with the rules of uap-core. Not thread-safe.
+ *
+ * <p>{@code curl} and an empty user agent are not crawlers.
+ */
 public final class BotDetector {
 
   /** The device family under which uap-core lists crawlers. */

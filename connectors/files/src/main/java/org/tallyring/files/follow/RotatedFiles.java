@@ -14,7 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Finds the rotated files of a log: those in its directory whose names extend its name. */
+/**
+ * Finds the rotated files of a log: those in its directory whose names extend its name.
+ *
+ * <p>A followed log reads what is left in them at its start and after each rotation. It rereads
+ * them when a new line finds that the counts were restored, recreated or rolled back.
+ */
 public final class RotatedFiles {
 
   /**
