@@ -10,7 +10,14 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.SessionState;
 
-/** Times the steps of one failover at a time, for the log. Pure, and not thread-safe. */
+/**
+ * Times the steps of one failover at a time, for the log of a shard that has voted. Pure, and not
+ * thread-safe.
+ *
+ * <p>The times are in steps of one heartbeat interval, and count from the last response before the
+ * vote. So they omit the detection if the failed shard still responds. "Planned" is when the
+ * controller has reassigned the ranges, and "served" when the last takeover has ended.
+ */
 final class FailoverTimeline {
 
   private enum Step {

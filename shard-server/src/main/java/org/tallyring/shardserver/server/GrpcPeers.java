@@ -30,7 +30,7 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
   /** Long, because a late response still ends a suspicion. */
   private static final long HEARTBEAT_TIMEOUT_SECONDS = 5;
 
-  /** Larger than an Ethernet frame. */
+  /** Larger than an Ethernet frame. It does not fill a jumbo frame. */
   private static final TellTimeRequest HEARTBEAT =
       TellTimeRequest.newBuilder().setPadding(ByteString.copyFrom(new byte[1_500])).build();
 

@@ -7,7 +7,13 @@ import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Times the phases of a range's takeover, for the log. Thread-safe. */
+/**
+ * Times the phases of a range's takeover, for the log. Thread-safe.
+ *
+ * <p>The takeover starts after the range is reassigned. "Claimed" is when the epoch was raised, and
+ * "restored" when the snapshot was loaded, which a standby skips. The replay's work is fetching
+ * filters, looking up event ids and applying entries.
+ */
 final class RecoveryTimes {
   /** Phases overlap, so each is reported by the time at which it ended. */
   enum Milestone {
