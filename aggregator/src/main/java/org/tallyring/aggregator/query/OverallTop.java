@@ -17,7 +17,12 @@ import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.ResultTree;
 
-/** Finds the top keys of a query's whole time, and then reads those keys in each group of time. */
+/**
+ * Finds the top keys of a query's whole time, and then reads those keys in each group of time.
+ *
+ * <p>A key without increments in a group has the count 0. It is omitted only if it has no value
+ * there, or the denominator of a ratio is 0.
+ */
 record OverallTop(QueryPlan plan, QueryScans scans) {
 
   CompletableFuture<QueryResponse> response(TimedScan time) {

@@ -26,7 +26,13 @@ import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.topology.name.KeyRules;
 
-/** The checks of a query that need no namespace definition, so that clients can make them too. */
+/**
+ * The checks of a query that need no namespace definition, so that clients can make them too.
+ *
+ * <p>Options conflict where the result would have no meaning. A page continues one ranking, and a
+ * label value is one row of one ranking. A trend is a score and a comparison already. Usual counts
+ * model one series, and cohorts and funnels count keys.
+ */
 public final class RequestChecks {
 
   /** Maximum number of neighbors on each side of a key. */

@@ -27,6 +27,10 @@ import org.tallyring.topology.window.WindowLevel;
  * Plans the scan of a trend whose references are chosen. Four counts are too few for the spread of
  * one key, so it is learned from the cluster's top keys, by size. It does not depend on the range
  * count.
+ *
+ * <p>The spread of a key is the largest of three: that of the metric's total, that of sampled keys
+ * of a similar size, and its own. The current hour expects the elapsed share of its usual count. If
+ * batches arrive ahead of the clock, it expects the share of the usual total that has arrived.
  */
 public final class TrendBaseline {
 

@@ -32,6 +32,8 @@ import org.tallyring.topology.window.WindowLevel;
  * Chooses the references of a trend: the same part of up to four earlier weeks, or else of earlier
  * days, or else the time right before. They must be retained, and the metric must have counts in
  * them.
+ *
+ * <p>The time right before is the previous 24 hours or 7 days, scaled to the present total.
  */
 public final class TrendPlanner {
 

@@ -12,7 +12,11 @@ import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
 
-/** The rows of cohorts and funnels, whose counts are numbers of keys. */
+/**
+ * The rows of cohorts and funnels, whose counts are numbers of keys.
+ *
+ * <p>The error bound of a funnel includes the largest number of uncertain keys of any step.
+ */
 final class ActivityRows {
 
   private ActivityRows() {}

@@ -17,6 +17,9 @@ import org.tallyring.proto.v1.QueryRow;
  * <p>A row whose ranked metric is 0 is listed if an included metric is not, so that the sums of the
  * columns equal the totals. For that it queries all keys with {@code zeros}, drops the empty rows,
  * and applies ranks and the offset to the rest.
+ *
+ * <p>The earlier rank of a comparison still counts all keys. A ranking by a value or a ratio lists
+ * only the keys that have one.
  */
 public final class CompleteRanking {
   static final String ALL = "all";

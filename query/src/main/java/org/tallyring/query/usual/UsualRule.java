@@ -12,6 +12,10 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * Decides when a rule that compares with the usual count fires. {@link IncidentTracker} decides
  * when its incident ends. Replay depends on both. Immutable.
+ *
+ * <p>A rule for drops of Z standard deviations also fires on a slow decline: on n days in a row,
+ * each count is at least Z/4 below the usual, and their mean at least Z/sqrt(n). An hourly rule
+ * examines the same hour of each day.
  */
 public final class UsualRule {
 
