@@ -11,7 +11,11 @@ import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
 
-/** Collects the mapped rows of one request as increments. */
+/**
+ * Collects the mapped rows of one request as increments.
+ *
+ * <p>The counts and quotas of the response have one entry per row, and null for an ignored event.
+ */
 final class MappedEvents implements RowParser.Sink {
 
   private final SentEvents.Builder sent = new SentEvents.Builder();
