@@ -20,6 +20,9 @@ import org.tallyring.topology.name.SpreadsheetText;
 /**
  * Writes CSV with a header line.
  *
+ * <p>Spreadsheets in some locales split cells at semicolons. So a formula is also escaped after a
+ * semicolon, a tab or a line break, and such a key is quoted.
+ *
  * @param forSpreadsheets whether to escape keys that a spreadsheet would evaluate as formulas, and
  *     to write a byte order mark, without which it assumes the locale's encoding
  * @param by the names of the label columns

@@ -24,6 +24,8 @@ import org.tallyring.storage.ObjectStore;
 /**
  * Finds and converts the Parquet files of earlier exports. They cannot be exported again instead,
  * because their windows may have expired in the cluster.
+ *
+ * <p>Until a conversion ends, the files have different types. The values do not change.
  */
 final class ExportedParquet {
 

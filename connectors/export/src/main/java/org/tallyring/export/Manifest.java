@@ -15,6 +15,9 @@ import org.tallyring.topology.window.Calendar;
 /**
  * Records the exported revision of each window in a file that is replaced atomically. The manifest
  * may lag behind the directory, because rewriting a window is idempotent, but is never ahead of it.
+ *
+ * <p>The Parquet manifest is {@code _manifest-parquet.json}, because Arrow and Spark skip files
+ * that start with an underscore. One without the underscore is renamed.
  */
 final class Manifest {
 

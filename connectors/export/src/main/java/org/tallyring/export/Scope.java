@@ -7,6 +7,9 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * Selects the data to export.
  *
+ * <p>With label columns, a key whose counts cancel out across label values has a row for each
+ * value. A target keeps its labels and filters, because its expired windows could not be rewritten.
+ *
  * @param metrics the metric names; empty for all
  * @param startMillis windows that end at or before this time are skipped
  * @param endMillis windows that start at or after this time are skipped

@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * the records written after a truncation are another part, {@code NUMBER+EPOCH}, named by the
  * leader epoch of the first of them. Every reader finds that part among those that the cluster
  * knows.
+ *
+ * <p>Kafka detects a truncation only from a position after it. So one goes unnoticed if the reader
+ * stops or loses the partition while its last commit is before that point. While the brokers
+ * respond, that commit is at most 2 s behind the reader.
  */
 final class PartitionCursor {
 

@@ -17,6 +17,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads Debezium's change events. An insert adds its row, a delete retracts it, and an update does
  * both. A column names a field of the row, with or without {@code after.}, or of the envelope.
+ *
+ * <p>The event id of a change is derived from its log position, table, rows and metrics, and from
+ * the {@code --event-id} column. Without a primary key, equal rows at one position therefore count
+ * once: those of one COPY, and those of a snapshot unless it is PostgreSQL's and has {@code ts_ns}.
+ * {@code --event-id ts_ns} counts them all, but redelivered changes too. With the primary key as
+ * the event id, a snapshot's rows are deduplicated against an earlier snapshot.
  */
 final class ChangeEvents implements JsonEvents {
 

@@ -14,6 +14,10 @@ import java.util.stream.Stream;
  * Detects a delete that has only its primary key. Under PostgreSQL's default replica identity,
  * Debezium fills the other columns with placeholders: their default, NULL or a zero value. The
  * event names neither the identity nor the key, so this is a heuristic. Not thread-safe.
+ *
+ * <p>It can miss such a delete if the key is composite, or if columns have defaults and the event
+ * has no schema. It can reject the delete of a row that really has such values, unless it has seen
+ * that row's insert or an update of its table. Over REST it sees only one request.
  */
 final class KeyOnlyDetector {
 
