@@ -25,6 +25,10 @@ import org.tallyring.topology.window.WindowLevel;
  *
  * <p>A {@code BigDecimal} is in major units, as in REST: with a scale of 2, 100 means 100.00. A
  * {@code long} is in minor units, where 100 means 1.00.
+ *
+ * <p>A refund cancels the key's latest charges up to its event time. Beyond the metric's horizon,
+ * it also cancels later charges in its bucket or calendar window. A delta that rounds to 0 passes,
+ * unless the count is already above the maximum.
  */
 public final class Quota {
 

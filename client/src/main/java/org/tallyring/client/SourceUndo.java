@@ -21,6 +21,9 @@ import org.tallyring.proto.v1.ResetUndoneSourceResponse;
  * twice: it passes every increment to {@link #check}, calls {@link #verify}, passes them all to
  * {@link #takeBack}, and calls {@link #finish}. After an interruption, start again from the
  * beginning. Requires the admin role. Not thread-safe.
+ *
+ * <p>Each range stores a fingerprint of the rows that it counted from a part: their positions,
+ * keys, deltas, times, labels and event ids. The rows are compared with it before anything changes.
  */
 public final class SourceUndo implements AutoCloseable {
 
