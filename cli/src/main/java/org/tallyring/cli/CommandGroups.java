@@ -8,7 +8,7 @@ import picocli.CommandLine.Help;
 final class CommandGroups {
 
   /** By the first command of each group, in the order in which {@link Tally} registers them. */
-  private static final Map<String, String> HEADINGS =
+  static final Map<String, String> HEADINGS =
       Map.of(
           "standalone", "Start and record",
           "top", "Query",

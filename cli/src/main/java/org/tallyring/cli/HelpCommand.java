@@ -13,7 +13,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
     name = "help",
     description = "Shows the help of a command.",
-    footer = {"", "Examples:", "  tally help top", "  tally help namespace create"})
+    footer = {"", "Examples:", "  tally help namespace create"})
 final class HelpCommand implements Runnable {
 
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -4,14 +4,18 @@ import static java.util.stream.Collectors.joining;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.EncodingOption;
+import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
@@ -31,9 +35,6 @@ final class CliReference {
           + UPDATE_PROPERTY
           + "=true";
 
-  /** An option of {@code top} is listed once if this many commands have it with the same help. */
-  private static final int MIN_SHARING_COMMANDS = 3;
-
   /** Code spans, option names, environment variables, doc paths and Markdown's own characters. */
   private static final Pattern MARKUP =
       Pattern.compile(
@@ -48,13 +49,13 @@ final class CliReference {
       %s
       -->
 
-      `tally` runs the servers and is their command-line client. It is `bin/tally` in the archive and
-      `deploy/bin/tally` in the sources.
+      `tally` runs the servers and is their command-line client. It is `bin/tally` in the distribution
+      and `deploy/bin/tally` in the sources.
 
-      - `tally help COMMAND` and `tally COMMAND --help` print the same text as this page.
+      - `tally help COMMAND` and `tally COMMAND --help` print the help of a command, with all its options.
       - Results go to standard output. Notes, progress and errors go to standard error.
       - A duration is an integer with a unit: `1500ms`, `90s`, `30m`, `24h` or `7d`.
-      - `FILE` and `DIR` are local paths. A URL such as `s3://bucket/x` is a usage error, except for `DIR|URL` and the archive of `tally replay`.
+      - `FILE` and `DIR` are local paths. A URL such as `s3://bucket/x` is a usage error, except for `DIR|URL` and the event archive of `tally replay`.
       - An argument `@FILE` is replaced by the arguments in that file, if it exists. Write `@@` for a
         literal `@` at the start of an argument.
 
@@ -79,12 +80,8 @@ final class CliReference {
 
       | Variable | Meaning |
       |---|---|
-      | `TALLY_SERVER` | The default of `--server`. |
-      | `TALLY_CA` | The default of `--ca`. |
-      | `TALLY_TOKEN_FILE` | The default of `--token-file`. |
+      | `TALLY_SERVER`, `TALLY_CA`, `TALLY_TOKEN_FILE`, `TALLY_CERT`, `TALLY_CERT_KEY` | The defaults of the [connection options](#connection-options). |
       | `TALLY_TOKEN` | The bearer token, if no token file is given. |
-      | `TALLY_CERT` | The default of `--cert`. |
-      | `TALLY_CERT_KEY` | The default of `--cert-key`. |
       | `TALLY_AUTH_CALLERS` | The default of `--file` in `tally token`. |
       | `TALLY_` and a setting | A [server setting](configuration.md): `TALLY_SHARD_PORT` is `shard.port`. |
       | `PGUSER`, `PGPASSWORD`, `PGSSLMODE`, … | The libpq variables, for `tally export --format postgres`. |
@@ -110,15 +107,23 @@ final class CliReference {
     addGroup(
         "common",
         optionsOf(
-            new NamespaceOption(), new MetricOption(), new OutputOption(), new Confirmation()));
+            new NamespaceOption(),
+            new MetricOption(),
+            new OutputOption(),
+            new Confirmation(),
+            new EndpointOption(),
+            new EncodingOption()));
+    addGroup("mapping", sharedBy(tally, "replay", "kafka"));
     addGroup(
         "query",
         options(command(tally, "top")).stream()
             .filter(
-                row ->
-                    topLevel.stream().filter(each -> options(each).contains(row)).count()
-                        >= MIN_SHARING_COMMANDS)
+                row -> topLevel.stream().filter(each -> options(each).contains(row)).count() > 1)
             .toList());
+    addGroup("grouping", sharedBy(tally, "total", "count"));
+    addGroup("namespace", sharedBy(command(tally, "namespace"), "create", "set"));
+    addGroup("strategy", sharedBy(command(tally, "metric"), "create", "swap"));
+    addGroup("token", sharedBy(command(tally, "token"), "create", "list"));
     addGroup("server", options(command(tally, "shard-server")));
   }
 
@@ -131,6 +136,12 @@ final class CliReference {
     groups.add(new Group(name, rows.stream().filter(row -> !isShared(row)).toList()));
   }
 
+  /** The options that two subcommands have with the same help. */
+  private static List<Row> sharedBy(CommandSpec parent, String first, String second) {
+    List<Row> others = options(command(parent, second));
+    return options(command(parent, first)).stream().filter(others::contains).toList();
+  }
+
   private boolean isShared(Row row) {
     return groups.stream().anyMatch(group -> group.rows().contains(row));
   }
@@ -138,9 +149,10 @@ final class CliReference {
   private String render() {
     page.append(INTRODUCTION.formatted(UPDATE_COMMAND));
     block("## Commands");
-    index(topLevel);
+    index();
     block("## Shared options");
-    block("Each command below names the shared options that it accepts.");
+    block(
+        "Each command links to the groups that it accepts. If it accepts only some options of a group, they follow in parentheses.");
     for (Group group : groups) {
       String name = group.name();
       block(
@@ -155,35 +167,43 @@ final class CliReference {
     List<Row> options = options(command);
     block(level + " " + command.qualifiedName());
     block(markdown(String.join(" ", command.usageMessage().description())));
-    block("```text\n" + synopsis(command) + "\n```");
-    table(
-        Stream.concat(
-                command.positionalParameters().stream().map(CliReference::row),
-                options.stream().filter(row -> !isShared(row)))
-            .toList());
-    sharedOptions(options);
-    index(subcommands(command));
-    footer(List.of(command.usageMessage().footer()));
-    subcommands(command).forEach(subcommand -> section(subcommand, level + "#"));
+    List<CommandSpec> subcommands = subcommands(command);
+    // A command that only groups others leaves the usage and examples to their sections.
+    if (subcommands.isEmpty() || !options.isEmpty()) {
+      String synopsis = synopsis(command);
+      if (!synopsis.replace(" [OPTIONS]", "").equals(command.qualifiedName())) {
+        block("```text\n" + synopsis + "\n```");
+      }
+      table(
+          Stream.concat(
+                  command.positionalParameters().stream().map(CliReference::row),
+                  options.stream().filter(row -> !isShared(row)))
+              .toList());
+      sharedOptions(options);
+      footer(List.of(command.usageMessage().footer()));
+    }
+    if (!subcommands.isEmpty()) {
+      block("Subcommands: " + links(subcommands) + ".");
+    }
+    subcommands.forEach(subcommand -> section(subcommand, level + "#"));
   }
 
   private void sharedOptions(List<Row> options) {
     List<String> lines = new ArrayList<>();
     for (Group group : groups) {
       List<Row> accepted = group.rows().stream().filter(options::contains).toList();
-      String link = "[" + group.name() + " options](#" + group.name() + "-options)";
+      String link = "[" + group.name() + "](#" + group.name() + "-options)";
       if (accepted.equals(group.rows())) {
-        lines.add("all " + link);
+        lines.add(link);
       } else if (!accepted.isEmpty()) {
         lines.add(
-            "the "
-                + link
-                + " "
-                + accepted.stream().map(row -> "`" + row.name() + "`").collect(joining(", ")));
+            accepted.stream()
+                .map(row -> "`" + row.name() + "`")
+                .collect(joining(", ", link + " (", ")")));
       }
     }
     if (!lines.isEmpty()) {
-      block("Accepts " + String.join("; ", lines) + ".");
+      block("Shared options: " + String.join(", ", lines) + ".");
     }
   }
 
@@ -202,35 +222,39 @@ final class CliReference {
     }
   }
 
-  private void index(List<CommandSpec> commands) {
-    table(
-        "Command",
-        commands.stream()
-            .map(
-                command ->
-                    List.of(
-                        "[`%s`](#%s)".formatted(command.name(), command.qualifiedName("-")),
-                        markdown(command.usageMessage().description()[0])))
-            .toList());
+  /** Lists the commands under the headings of {@code tally --help}. */
+  private void index() {
+    Map<String, List<CommandSpec>> byHeading = new LinkedHashMap<>();
+    String heading = "";
+    for (CommandSpec command : topLevel) {
+      heading = CommandGroups.HEADINGS.getOrDefault(command.name(), heading);
+      byHeading.computeIfAbsent(heading, absent -> new ArrayList<>()).add(command);
+    }
+    block("| Task | Commands |\n|---|---|");
+    byHeading.forEach((name, commands) -> tableRow(name, links(commands)));
   }
 
+  private static String links(List<CommandSpec> commands) {
+    return commands.stream()
+        .map(command -> "[`%s`](#%s)".formatted(command.name(), command.qualifiedName("-")))
+        .collect(joining(", "));
+  }
+
+  /** A single argument gets a line instead of a table. */
   private void table(List<Row> rows) {
-    table(
-        "Argument",
-        rows.stream().map(row -> List.of("`" + row.usage() + "`", row.description())).toList());
+    if (rows.size() == 1) {
+      block("`" + rows.get(0).usage() + "`: " + rows.get(0).description());
+    } else if (!rows.isEmpty()) {
+      block("| Argument | Description |\n|---|---|");
+      rows.forEach(row -> tableRow("`" + row.usage() + "`", row.description()));
+    }
   }
 
-  private void table(String header, List<List<String>> rows) {
-    if (rows.isEmpty()) {
-      return;
-    }
-    block("| " + header + " | Description |\n|---|---|");
-    for (List<String> cells : rows) {
-      page.append(
-          cells.stream()
-              .map(cell -> cell.replace("|", "\\|"))
-              .collect(joining(" | ", "| ", " |\n")));
-    }
+  private void tableRow(String... cells) {
+    page.append(
+        Stream.of(cells)
+            .map(cell -> cell.replace("|", "\\|"))
+            .collect(joining(" | ", "| ", " |\n")));
   }
 
   private void block(String text) {

@@ -11,8 +11,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.zip.GZIPOutputStream;
-import org.dhatim.fastexcel.Workbook;
-import org.dhatim.fastexcel.Worksheet;
 
 /** Creates the files that the help examples expect to exist. */
 final class ExampleFiles {
@@ -27,21 +25,15 @@ final class ExampleFiles {
     Path file = directory.resolve(name.replaceFirst("^[~./]*/", ""));
     Path parent = Files.createDirectories(Objects.requireNonNull(file.getParent()));
     switch (file.getFileName().toString()) {
-      case "orders.csv" -> Files.writeString(file, ROWS);
       case "clicks.csv.gz" -> {
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
           out.write(ROWS.getBytes(UTF_8));
         }
       }
-      case "events.json" ->
-          Files.writeString(
-              file, "{\"page\":\"/\",\"time\":\"2026-01-01T00:00:00Z\",\"type\":\"view\"}\n");
-      case "actions.txt" -> Files.writeString(file, "ada lamp 1767225600 view\n");
       case "access.log" ->
           Files.writeString(
               file,
               "192.0.2.1 - - [01/Jan/2026:00:00:00 +0000] \"GET /lamp HTTP/1.1\" 200 5 \"-\" \"Mozilla/5.0\"\n");
-      case "sales.xlsx" -> workbook(file);
       case "node-1.conf", "node-4.conf" -> nodes(parent);
       case "zookeeper.conf", "bookie.conf", "shard-server.conf", "aggregator.conf" -> {
         run("init cluster", parent);
@@ -82,18 +74,6 @@ final class ExampleFiles {
         run("backup --server " + cluster.address() + " --to", backup);
       }
       Files.move(example.contains("snapshot") ? backup.resolve("shop.tally") : backup, file);
-    }
-  }
-
-  private static void workbook(Path file) throws IOException {
-    try (OutputStream out = Files.newOutputStream(file);
-        Workbook workbook = new Workbook(out, "test", null)) {
-      Worksheet sheet = workbook.newWorksheet("sales");
-      List<String> cells =
-          List.of("product", "sold on", "quantity", "lamp", "2026-01-01T00:00:00Z", "2");
-      for (int i = 0; i < cells.size(); i++) {
-        sheet.value(i / 3, i % 3, cells.get(i));
-      }
     }
   }
 

@@ -35,10 +35,8 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  tally events",
       "  tally events --namespace billing --key acme",
-      "  tally events --kinds threshold_exceeded,window_corrected --namespace shop",
-      "  tally events --sample 0.01 --output json"
+      "  tally events --kinds threshold_exceeded,window_corrected --namespace shop"
     })
 public final class EventsCommand implements Callable<Integer> {
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
     name = "incidents",
     description = {
       "Shows the threshold rules that have fired and not recovered, latest first.",
-      "The counts are those that fired the rule. A --limit on keys appears only with --recovery."
+      "A --limit on keys appears only with --recovery."
     },
     footer = {"", "Examples:", "  tally incidents --namespace shop"})
 public final class IncidentsCommand extends AdminCommand {

@@ -48,12 +48,8 @@ public final class ThresholdCommand {
         "",
         "Examples:",
         "  tally threshold set busy --metric clicks --window day --limit 1000",
-        "  tally threshold set sold --metric purchases --window all --limit 100 --key sku-17",
-        "  tally threshold set busy-de --window day --limit 1000 --where country=DE",
         "  tally threshold set burst --metric clicks --last 5m --limit 100 --rearm-below 50",
-        "  tally threshold set surge --metric clicks --window hour --limit 100 --above-usual 5",
-        "  tally threshold set stopped --metric sales --total --last 15m --below-percent 20",
-        "  tally threshold set slump --metric views --total --window hour --below-usual 4"
+        "  tally threshold set stopped --metric sales --total --last 15m --below-percent 20"
       })
   private static final class Put extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();

@@ -29,8 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "webhook",
     description = {
-      "Manages webhooks, which send the events of threshold rules to an HTTP endpoint.",
-      "Delivery is at least once. Each message is signed, and keeps its id across retries."
+      "Manages webhooks, which send the events of threshold rules to an HTTP endpoint."
     },
     footer = {
       "",
@@ -60,8 +59,7 @@ public final class WebhookCommand {
       footer = {
         "",
         "Examples:",
-        "  tally webhook set pager --url https://alerts.example/tallyring --rules busy,sold",
-        "  tally webhook set pager --url https://alerts.example/tallyring --new-secret"
+        "  tally webhook set pager --url https://alerts.example/tallyring --rules busy,sold"
       })
   private static final class Put extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();

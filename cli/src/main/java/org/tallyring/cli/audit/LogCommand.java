@@ -27,13 +27,11 @@ import picocli.CommandLine.Parameters;
     name = "log",
     description = {
       "Prints the journal of a range: which owner wrote what, and when it was accepted.",
-      "It starts at the oldest retained entry. Each line is a batch, the start of a"
-          + " segment, or a change to a namespace."
+      "Each line is a batch, the start of a segment, or a change to a namespace."
     },
     footer = {
       "",
       "Examples:",
-      "  tally log 17",
       "  tally log 17 --namespace shop --rows --output tsv",
       "  tally log 17 --from 4:120 --limit 10"
     })

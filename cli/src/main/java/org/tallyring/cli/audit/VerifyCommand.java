@@ -24,18 +24,9 @@ import picocli.CommandLine.Parameters;
     name = "verify",
     description = {
       "Checks every count against a replay of the journals.",
-      "Each range's journal is replayed and compared, key by key, with the owner's"
-          + " state and with the stored snapshots. The cluster continues to serve.",
-      "The last line gives the number of ranges, keys and mismatches. The command"
-          + " fails if there is a mismatch or a range could not be verified."
+      "The command fails if there is a mismatch or a range could not be verified."
     },
-    footer = {
-      "",
-      "Examples:",
-      "  tally verify",
-      "  tally verify 3 17",
-      "  tally verify --output json"
-    })
+    footer = {"", "Examples:", "  tally verify", "  tally verify 3 17"})
 public final class VerifyCommand implements Callable<Integer> {
 
   private final Console console;

@@ -38,15 +38,13 @@ import picocli.CommandLine.Option;
     name = "backup",
     description = {
       "Writes all namespaces, with their counts and definitions, to a directory or to S3.",
-      "Writes continue meanwhile. An incremental backup copies only the history that its location lacks. A full backup is complete once its directory has backup.json.",
-      "Restore it with `tally restore`. Needs the admin role for the whole cluster."
+      "A full backup is complete once its directory has backup.json. Needs the admin role for the whole cluster."
     },
     footer = {
       "",
       "Examples:",
       "  tally backup --to /backups/tallyring --incremental --keep 14",
-      "  tally backup --to s3://backups/tallyring --endpoint https://s3.example:9000",
-      "  tally backup --to /backups/monday --output json"
+      "  tally backup --to s3://backups/tallyring --endpoint https://s3.example:9000"
     })
 public final class BackupCommand extends AdminCommand {
 

@@ -129,8 +129,7 @@ public final class BackupsCommand {
   @Command(
       name = "check",
       description = {
-        "Reads full or incremental backups, and verifies their checksums. Fails if one is damaged.",
-        "Delete a damaged block, so that the next backup writes it again."
+        "Reads full or incremental backups, and verifies their checksums. Fails if one is damaged."
       },
       footer = {
         "",
@@ -208,12 +207,7 @@ public final class BackupsCommand {
       name = "prune",
       description =
           "Deletes all but the newest incremental backups of each cluster, and the blocks that those do not need. Prints the deleted backups.",
-      footer = {
-        "",
-        "Examples:",
-        "  tally backups prune /backups/tallyring --keep 14",
-        "  tally backups prune /backups/tallyring --cluster 5f0c2a9be4d17368 --keep 0"
-      })
+      footer = {"", "Examples:", "  tally backups prune /backups/tallyring --keep 14"})
   private static final class Prune extends Subcommand {
 
     @Option(

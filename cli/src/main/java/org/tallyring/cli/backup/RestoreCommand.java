@@ -37,13 +37,11 @@ import picocli.CommandLine.Parameters;
     description = {
       "Restores namespaces, with their counts and definitions, from a backup.",
       "Verifies the files first. Changes nothing if a namespace exists, unless --replace is given;",
-      "the unused namespace `default` of a new cluster does not count. Stop producers first.",
-      "Webhooks keep their signing secrets."
+      "the unused namespace `default` of a new cluster does not count. Stop producers first."
     },
     footer = {
       "",
       "Examples:",
-      "  tally restore /backups/monday",
       "  tally restore s3://backups/tallyring --backup 2026-11-24T030000Z",
       "  tally restore /backups/monday --namespace shop --replace"
     })

@@ -57,10 +57,7 @@ final class BenchClusterOptions {
 
   @Option(
       names = "--secure",
-      description = {
-        "Use TLS, and send a token with each call.",
-        "Compare with a run without it to see the cost."
-      })
+      description = {"Use TLS, and send a token with each call."})
   private boolean secure;
 
   StandaloneProcess.Settings settings() {

@@ -36,18 +36,15 @@ import picocli.CommandLine.Spec;
     name = "bench",
     sortOptions = false,
     description = {
-      "Measure the throughput, latency and CPU cost of a cluster under load.",
-      "Without --server, start a standalone in a new process and stop it afterwards.",
-      "Latency is measured from when an increment was due, so it includes stalls."
+      "Measures the throughput, latency and CPU cost of a cluster under load.",
+      "Without --server, it starts a temporary standalone.",
+      "Latency is measured from when an increment was due."
     },
     footer = {
       "",
       "Examples:",
       "  tally bench",
       "  tally bench --rate 500000 --readers 2 --read-rate 100 --visibility",
-      "  tally bench --callers 50 --keys 20000",
-      "  tally bench --unary --connections 50 --depth 1",
-      "  tally bench --fill --verify --output json",
       "  tally bench --secure",
       "  tally bench --server 127.0.0.1:7070 --metrics-url http://127.0.0.1:7070/metrics"
     })

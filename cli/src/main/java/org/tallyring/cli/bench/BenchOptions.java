@@ -101,7 +101,7 @@ final class BenchOptions {
       paramLabel = "N",
       description = {
         "Send from N threads, up to 1,000, that each wait for an acknowledgement",
-        "before the next increment, as the request threads of a web service do."
+        "before the next increment."
       })
   private @Nullable Integer callers;
 

@@ -25,7 +25,6 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tally bookie remove bookie-2",
-      "  tally bookie remove bookie-2 --no-wait",
       "TSV columns: bookie, ledgers re-replicated, ledgers left."
     })
 public final class BookieRemoveCommand implements Callable<Integer> {

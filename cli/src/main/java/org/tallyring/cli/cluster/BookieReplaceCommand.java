@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
     name = "replace",
     description = {
       "Lets a node or bookie that has lost its disk start on an empty one.",
-      "It then copies its data from the other bookies, so it needs no spare. Its old disk cannot be used again."
+      "Its old disk cannot be used again."
     },
     footer = {"", "Examples:", "  tally bookie replace node-2", "TSV columns: bookie."})
 public final class BookieReplaceCommand implements Callable<Integer> {

@@ -20,16 +20,9 @@ import picocli.CommandLine.Option;
     name = "bookies",
     description = {
       "Shows the bookies, which store the journals: WRITABLE, READ_ONLY (usually a"
-          + " full disk) or GONE.",
-      "A GONE bookie remains a member until `tally bookie remove` decommissions it."
+          + " full disk) or GONE."
     },
-    footer = {
-      "",
-      "Examples:",
-      "  tally bookies",
-      "  tally bookies --output json",
-      "  tally bookies --wait 1h"
-    })
+    footer = {"", "Examples:", "  tally bookies", "  tally bookies --wait 1h"})
 public final class BookiesCommand extends AdminCommand {
 
   @Mixin private OutputOption output = new OutputOption();

@@ -18,16 +18,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "drain",
-    description = {
-      "Hands off all ranges of a shard, and reports when the shard can be stopped.",
-      "After --cancel or a restart, the shard is assigned ranges again."
-    },
+    description = {"Hands off all ranges of a shard, and reports when the shard can be stopped."},
     footer = {
       "",
       "Examples:",
       "  tally drain shard-2",
-      "  tally drain shard-2 --no-wait",
-      "  tally drain shard-2 --cancel",
       "TSV columns: shard, ranges handed off, ranges left. With --cancel: shard, whether it was draining."
     })
 public final class DrainCommand implements Callable<Integer> {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
       "Shows all ranges, with their owner, size and throughput.",
       "A range whose owner does not respond has the state UNAVAILABLE."
     },
-    footer = {"", "Examples:", "  tally ranges", "  tally ranges --output tsv | cut -f1,2,4"})
+    footer = {"", "Examples:", "  tally ranges"})
 public final class RangesCommand extends AdminCommand {
 
   private static final String UNAVAILABLE = "UNAVAILABLE";

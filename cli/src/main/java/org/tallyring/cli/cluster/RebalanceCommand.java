@@ -33,8 +33,6 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tally rebalance --dry-run",
-      "  tally rebalance",
-      "  tally rebalance --history",
       "TSV columns: range, from, to, reason; with --history: time, controller, ranges"
           + " moved, reason."
     })

@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
       "Shows the shard servers, their state (JOINING, ACTIVE or DRAINING) and their version.",
       "A stopped shard is DEAD while ranges are still assigned to it, and LEFT after a drain."
     },
-    footer = {"", "Examples:", "  tally shards", "  tally shards --output json"})
+    footer = {"", "Examples:", "  tally shards"})
 public final class ShardsCommand extends AdminCommand {
 
   @Mixin private OutputOption output = new OutputOption();

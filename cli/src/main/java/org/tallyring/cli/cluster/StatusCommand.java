@@ -30,7 +30,7 @@ import picocli.CommandLine.Mixin;
       "Shows the cluster's health: a verdict, each problem with its remedy, the nodes, and the failures that it survives.",
       "Exits with 0 only if the cluster is healthy; notices do not count. TSV has only the problems."
     },
-    footer = {"", "Examples:", "  tally status", "  tally status --output json"})
+    footer = {"", "Examples:", "  tally status"})
 public final class StatusCommand implements Callable<Integer> {
 
   private final Console console;

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "For the whole cluster, it adds memory budgets, free disk, rejections and the age of the last"
           + " backup. TSV has only the rows by kind."
     },
-    footer = {"", "Examples:", "  tally usage", "  tally usage --namespace shop --output json"})
+    footer = {"", "Examples:", "  tally usage --namespace shop --output json"})
 public final class UsageCommand extends AdminCommand {
 
   private static final List<String> TABLES =

@@ -44,19 +44,12 @@ import picocli.CommandLine.Spec;
     description = {
       "Exports the rankings of final windows to files or PostgreSQL, each window and"
           + " revision once.",
-      "Each run, also after a crash, writes the new windows and rewrites the corrected"
-          + " ones. --follow exports continuously.",
       "With --events, it archives every counted increment in Parquet files instead, exactly once."
     },
     footer = {
       "",
       "Examples:",
       "  tally export --format csv --to clicks",
-      "  tally export --format parquet --to lake --metric purchases --window day,month",
-      "  tally export --format csv --spreadsheet --to report --window month --start 2026-01 -k 100",
-      "  tally export --format csv --to germany --metric views --where country=DE",
-      "  tally export --format parquet --to sales --window day --by country,device",
-      "  tally export --format parquet --to s3://lake/tallyring",
       "  tally export --events --to s3://lake/events --namespace shop --follow",
       "  tally export --format postgres --to postgresql://tally@127.0.0.1/shop --follow"
     })
@@ -115,10 +108,7 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "DIR|URL",
       required = true,
       description =
-          "The directory or s3://BUCKET/PREFIX, which gets one file per window, such as"
-              + " clicks/hour/2026-11-24T05.csv. For postgres: the database,"
-              + " postgresql://USER@HOST:PORT/NAME, which gets the tables tally_counts and"
-              + " tally_windows.")
+          "The directory or s3://BUCKET/PREFIX, which gets one file per window. For postgres: the database, postgresql://USER@HOST:PORT/NAME.")
   private String to = "";
 
   @Option(
@@ -163,7 +153,7 @@ public final class ExportCommand implements Callable<Integer> {
       names = "--where",
       paramLabel = "FILTER",
       description =
-          "Export only counts with these label values: country=DE, country!=DE, 'country in (DE,FR)'. Repeatable; all must hold. Every exported metric must have the label, and a directory or database keeps its filters.")
+          "Export only counts with these label values: country=DE, country!=DE, 'country in (DE,FR)'. Repeatable; all must hold. Every exported metric must have the label.")
   private List<String> where = new ArrayList<>();
 
   @Option(
@@ -171,14 +161,13 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "LABEL",
       split = ",",
       description =
-          "Add a column for each of these labels, comma-separated. Each combination of values has its own ranking. Every exported metric must have the labels. PostgreSQL gets the table tally_label_counts.")
+          "Add a column for each of these labels, comma-separated. Each combination of values has its own ranking. Every exported metric must have the labels.")
   private List<String> by = new ArrayList<>();
 
   @Option(
       names = "--spreadsheet",
       description =
-          "Write CSV for a spreadsheet: add a UTF-8 byte order mark, and put a ' before =, +, - or"
-              + " @ at the start of a key and after a semicolon, tab or line break in it.")
+          "Write CSV for a spreadsheet: add a UTF-8 byte order mark, and put a ' before =, +, - or @ at the start of a key and after a semicolon, tab or line break in it.")
   private boolean spreadsheet;
 
   @Option(

@@ -50,16 +50,12 @@ import picocli.CommandLine.Option;
     name = "kafka",
     description = {
       "Consumes a Kafka topic and counts its records, until Ctrl-C.",
-      "Each record counts exactly once, across rereads, rebalances and crashes. Run"
-          + " several instances to share the partitions. Each record is a JSON object or an Avro record; COL"
-          + " is a field name, or a path such as a.b."
+      "Each record counts exactly once. A record is a JSON object or an Avro record; COL is a field name, or a path such as a.b."
     },
     footer = {
       "",
       "Examples:",
-      "  tally kafka --bootstrap 127.0.0.1:9092 --topic clicks --key product",
-      "  tally kafka --bootstrap 127.0.0.1:9092 --topic orders --key line.sku --delta line.quantity"
-          + " --metric purchases --event-id id --from 2026-12-01T00:00:00Z"
+      "  tally kafka --bootstrap 127.0.0.1:9092 --topic clicks --key product"
     })
 public final class KafkaCommand implements Callable<Integer> {
 
@@ -119,7 +115,7 @@ public final class KafkaCommand implements Callable<Integer> {
       paramLabel = "URL",
       defaultValue = "${env:TALLY_SCHEMA_REGISTRY}",
       description =
-          "The Schema Registry of Avro records, such as http://127.0.0.1:8081 or https://USER:PASSWORD@HOST. Default: TALLY_SCHEMA_REGISTRY.")
+          "The Schema Registry of Avro records, such as https://USER:PASSWORD@HOST. Default: TALLY_SCHEMA_REGISTRY.")
   private @Nullable String schemaRegistry;
 
   @Option(

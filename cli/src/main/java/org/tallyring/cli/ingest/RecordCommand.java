@@ -49,15 +49,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tally record sku-17",
-      "  tally record sku-17 --metric purchases --delta 3",
-      "  tally record sku-17 --time 2012-07-04T07:15:00Z",
       "  tally record sku-17 --metric purchases --event-id order-4711",
-      "  tally record sku-17 --metric views --label country=DE --label device=phone",
-      "  tally record sku-17 --returning count",
-      "  tally record acme --metric calls --maximum 100 --per month",
-      "  tally record acme --metric calls --limit 10/1s --limit 10000/month",
-      "  tally record ada --metric lap --value 58.4",
-      "  tally record acme --amount input=320 --amount output=80 --event-id c1"
+      "  tally record acme --metric calls --limit 10/1s --limit 10000/month"
     })
 public final class RecordCommand implements Callable<Integer> {
 

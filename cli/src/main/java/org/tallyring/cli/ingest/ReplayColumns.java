@@ -18,9 +18,7 @@ final class ReplayColumns {
       names = "--key",
       paramLabel = "COL",
       description =
-          "The column of the key. Optional for an access log, where the default is the"
-              + " request target, prefixed with the host if the log has one."
-              + " Repeat it to join several columns with |.")
+          "The column of the key. Default in an access log: the request target, prefixed with the host if the log has one. Repeat it to join several columns with |.")
   private List<String> keys = new ArrayList<>();
 
   @Option(
@@ -108,8 +106,7 @@ final class ReplayColumns {
       names = "--decimal-mark",
       paramLabel = "MARK",
       description =
-          "point or comma: the decimal mark of amounts, which decides whether 1.250 is 1.25 or 1250."
-              + " Default: detected per column in a file, but not in a stream.")
+          "point or comma: the decimal mark of amounts. Default: detected per column in a file, but not in a stream.")
   private @Nullable String decimalMark;
 
   @Option(

@@ -52,8 +52,6 @@ import picocli.CommandLine.Spec;
     aliases = "import",
     description = {
       "Imports events from files. Each row counts exactly once, across retries.",
-      "A file can be CSV, JSON, Excel, Parquet or an access log, compressed or not; its format"
-          + " is detected. --preview shows what would be counted.",
       "Invalid lines are rejected: the first five are shown, and the exit code is 3."
           + " Empty lines are skipped. COL is a column name, or a column number"
           + " starting at 1."
@@ -62,16 +60,9 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  tally replay clicks.csv.gz --key product --time clicked_at",
-      "  tally replay --preview sales.xlsx --key product --time 'sold on' --delta quantity",
-      "  tally replay --create --key page --time time --metric-column type events.json",
-      "  tally replay --no-header --delimiter ' ' --key 2 --time 3 --time-format epoch_s"
-          + " --metric-column 4 --create actions.txt",
       "  tally replay --create access.log",
-      "  tally replay --create --where status=200 --skip-bots --skip-static --drop-query access.log",
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
-      "  tally replay --undo --source shop --key product --time time orders.csv",
-      "  tally replay --create --namespace recount s3://lake/events",
-      "  zcat sessions.gz | tally replay --format items -"
+      "  tally replay --create --namespace recount s3://lake/events"
     })
 public final class ReplayCommand implements Callable<Integer> {
 
@@ -113,9 +104,7 @@ public final class ReplayCommand implements Callable<Integer> {
       names = "--source",
       paramLabel = "NAME",
       description =
-          "Make the import resumable under this name. Each file resumes where its last"
-              + " import ended, even if it was renamed or compressed. The import fails if"
-              + " the counted part of a file has changed.")
+          "Make the import resumable under this name. Each file resumes where its last import ended. The import fails if the counted part of a file has changed.")
   private @Nullable String source;
 
   @Option(

@@ -30,16 +30,10 @@ final class ReplayOptions {
       paramLabel = "FORMAT",
       description = {
         "The file format. Default: detected.",
-        "csv: fields separated by commas, or by --delimiter.",
-        "tsv: fields separated by tabs.",
+        "csv, tsv, xlsx, parquet: tables.",
         "jsonl, json: JSON objects; COL is a field name, or a path such as a.b.",
-        "xlsx: an Excel workbook.",
-        "parquet: a Parquet file.",
-        "log, combined: an access log of Apache, nginx, IIS, CloudFront, Caddy, Traefik or an AWS"
-            + " load balancer. COL is target, path, method, host, address, user, status, referrer,"
-            + " agent, or a name in the log's #Fields line.",
-        "items: one session per line, with item ids separated by spaces or -1. This"
-            + " format is never detected."
+        "log, combined: an access log. COL is target, path, method, host, address, user, status, referrer, agent, or a name in the log's #Fields line.",
+        "items: one session per line, with item ids separated by spaces or -1; never detected."
       })
   private @Nullable ReplayFormat format;
 
@@ -78,8 +72,7 @@ final class ReplayOptions {
       names = "--log-format",
       paramLabel = "LINE",
       description =
-          "The format of an access log, as in the server's configuration: Apache's"
-              + " LogFormat or nginx's log_format. Default: detected.")
+          "The format of an access log: Apache's LogFormat or nginx's log_format. Default: detected.")
   private @Nullable String logFormat;
 
   @Option(

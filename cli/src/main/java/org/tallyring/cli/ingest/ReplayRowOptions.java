@@ -23,10 +23,7 @@ final class ReplayRowOptions {
       description = "Skip requests for style sheets, scripts, images and fonts in an access log.")
   private boolean skipStatic;
 
-  @Option(
-      names = "--drop-query",
-      description =
-          "Remove the query string from keys: shop.example/a?x=1 counts as shop.example/a.")
+  @Option(names = "--drop-query", description = "Remove the query string from keys.")
   private boolean dropQuery;
 
   @Option(
@@ -38,16 +35,13 @@ final class ReplayRowOptions {
   @Option(
       names = "--fill-within",
       paramLabel = "COL",
-      description =
-          "Limit --fill-down to consecutive rows with the same value in this column, such as an"
-              + " order number.")
+      description = "Limit --fill-down to consecutive rows with the same value in this column.")
   private @Nullable String fillWithin;
 
   @Option(
       names = "--at",
       paramLabel = "TIME",
-      description =
-          "The event time of rows that have none, such as 2026-11-30 for the totals of an earlier counter. Default: now.")
+      description = "The event time of rows that have none, such as 2026-11-30. Default: now.")
   private @Nullable String at;
 
   /**

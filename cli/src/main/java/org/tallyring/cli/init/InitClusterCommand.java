@@ -31,18 +31,15 @@ import picocli.CommandLine.Spec;
     description = {
       "Writes a configuration file for each process of a new cluster, and prints the"
           + " start commands.",
-      "With --nodes, each host runs one process. Otherwise the roles are separate processes, which are spread over the hosts, and get distinct ports on each host."
+      "With --nodes, each host runs one process. Otherwise the roles are separate processes."
     },
     footer = {
       "",
       "Examples:",
       "  tally init cluster my-cluster --nodes 10.0.0.1,10.0.0.2,10.0.0.3",
       "  tally init cluster my-cluster --nodes h1,h2,h3,h4,h5,h6 --zones a,a,b,b,c,c",
-      "  tally init cluster my-cluster --nodes h1,h2,h3,h4,h5 --replicas 5",
-      "  tally init cluster my-cluster",
       "  tally init cluster my-cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --data"
-          + " /var/lib/tallyring",
-      "  tally init cluster my-cluster --nodes 10.0.0.1,10.0.0.2,10.0.0.3 --from-standalone ~/.tallyring/standalone",
+          + " /var/lib/tallyring"
     })
 final class InitClusterCommand implements Callable<Integer> {
 
@@ -138,9 +135,7 @@ final class InitClusterCommand implements Callable<Integer> {
       defaultValue = "7070",
       description = {
         "The aggregators' port for REST and gRPC. Default: ${DEFAULT-VALUE}.",
-        "Shard i listens on P+i (metrics: P+300+i), ZooKeeper on P+20 (metrics: P+140)"
-            + " and bookies on P+200 (metrics: P+400). Further ZooKeeper servers and bookies"
-            + " on a host use the following ports. A node has its shard on P+1, and its metrics on P."
+        "The other ports are offsets from P; see docs/guides/cluster.md. Further ZooKeeper servers and bookies on a host use the following ports."
       })
   private int port;
 

@@ -45,7 +45,6 @@ public final class KeyCommand {
         "",
         "Examples:",
         "  tally key delete spam.example --namespace shop",
-        "  tally key delete ada --namespace game --metric best",
         "  tally key delete --prefix /test/ --dry-run"
       })
   private static final class Delete extends AdminCommand {

@@ -53,11 +53,7 @@ public final class MetricCommand {
         "Examples:",
         "  tally metric create purchases --namespace shop",
         "  tally metric create visitors --strategy distinct",
-        "  tally metric create pings --strategy fixed_window --bucket 10s",
-        "  tally metric create hits --strategy sliding_window --horizon 30m",
-        "  tally metric create views --labels country,device",
-        "  tally metric create revenue --scale 2",
-        "  tally metric create stock --minimum 0"
+        "  tally metric create views --labels country,device"
       })
   private static final class Create extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -88,12 +84,7 @@ public final class MetricCommand {
         "Convertible counts are retained. For the rest, responses report since when"
             + " the metric has counted."
       },
-      footer = {
-        "",
-        "Examples:",
-        "  tally metric swap clicks --strategy morris --base 1.02",
-        "  tally metric swap clicks --strategy fixed_window --namespace shop"
-      })
+      footer = {"", "Examples:", "  tally metric swap clicks --strategy morris --base 1.02"})
   private static final class Swap extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();

@@ -170,12 +170,8 @@ public final class NamespaceCommand {
       footer = {
         "",
         "Examples:",
-        "  tally namespace create shop",
         "  tally namespace create shop --metrics views,purchases --lateness 5m",
-        "  tally namespace create archive --retention hour=400d,day=10000d",
-        "  tally namespace create bazaar --time-zone Asia/Kolkata",
-        "  tally namespace create orders --event-id-horizon 48h",
-        "  tally namespace create guests --max-rate 1000 --max-keys 100000"
+        "  tally namespace create archive --retention hour=400d,day=10000d"
       })
   private static final class Create extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
@@ -236,7 +232,6 @@ public final class NamespaceCommand {
         "",
         "Examples:",
         "  tally namespace set shop --max-rate 50000 --max-keys 1000000",
-        "  tally namespace set shop --max-rate none",
         "  tally namespace set shop --retention day=1000d --key-ttl 90d"
       })
   private static final class Set extends AdminCommand {

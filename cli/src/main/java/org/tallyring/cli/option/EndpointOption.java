@@ -19,7 +19,7 @@ public final class EndpointOption {
       names = "--endpoint",
       paramLabel = "URL",
       description =
-          "For s3://BUCKET/PREFIX: an S3-compatible server, such as https://s3.example:9000. Default: Amazon S3. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the other AWS sources.")
+          "For s3://BUCKET/PREFIX: an S3-compatible server, such as https://s3.example:9000. Default: Amazon S3. Credentials come from the standard AWS sources, such as AWS_ACCESS_KEY_ID.")
   private @Nullable String endpoint;
 
   /**

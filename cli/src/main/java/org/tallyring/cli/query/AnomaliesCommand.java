@@ -15,13 +15,7 @@ import picocli.CommandLine.Parameters;
       "Lists the unusual hours or days of a key, or of the total, in both directions.",
       "Anomaly rules use the same score, so --min-score tries a rule on history."
     },
-    footer = {
-      "",
-      "Examples:",
-      "  tally anomalies",
-      "  tally anomalies sku-17 --last 7d --min-score 5",
-      "  tally anomalies --metric purchases --step day --where country=DE"
-    })
+    footer = {"", "Examples:", "  tally anomalies sku-17 --last 7d --min-score 5"})
 public final class AnomaliesCommand extends QueryCommand {
 
   @Parameters(

@@ -8,14 +8,9 @@ import picocli.CommandLine.Command;
     name = "cohorts",
     description = {
       "Shows how many users of each cohort were active in later periods.",
-      "A cohort is the keys that were first active in a step, so the namespace must be keyed by user. A key is active in a step if its count is above 0."
+      "A cohort is the keys that were first active in a step, so the namespace must be keyed by user."
     },
-    footer = {
-      "",
-      "Examples:",
-      "  tally cohorts --metric view --step month",
-      "  tally cohorts --metric purchase --step week --start 2012-07-02 --output csv"
-    })
+    footer = {"", "Examples:", "  tally cohorts --metric view --step month"})
 public final class CohortsCommand extends QueryCommand {
 
   public CohortsCommand(Console console) {

@@ -42,10 +42,6 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tally count sku-17 sku-18",
-      "  tally count --metric purchases --window month --at 2012-07 sku-17",
-      "  tally count --last 24h sku-17",
-      "  tally count --start 2012-07-01 --end 2012-07-15 sku-17",
-      "  tally count --metric views --by country sku-17",
       "  cut -f1 products.tsv | tally count --from - --output tsv"
     })
 public final class CountCommand extends QueryCommand {

@@ -17,12 +17,7 @@ import picocli.CommandLine.Parameters;
       "Shows how many users were active in several metrics, in order.",
       "The namespace must be keyed by user. Steps in the same bucket count as in order; UNCERTAIN is the number of users that this affects."
     },
-    footer = {
-      "",
-      "Examples:",
-      "  tally funnel view,cart,purchase",
-      "  tally funnel view,purchase --last 7d --where country=DE"
-    })
+    footer = {"", "Examples:", "  tally funnel view,purchase --last 7d --where country=DE"})
 public final class FunnelCommand extends QueryCommand {
 
   @Parameters(

@@ -20,7 +20,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "align" ->
           new ParameterHelp(
               "HOW",
-              "around: if the buckets at the boundaries of a span or date range have expired, use the smallest span of whole buckets that contains it. Default: fail, and name the nearest retained spans.");
+              "around: if the buckets at the boundaries of a span or date range have expired, use the smallest span of whole buckets that contains it. Default: fail.");
       case "start" ->
           new ParameterHelp(
               "TIME",
@@ -29,17 +29,13 @@ record ParameterHelp(String valueLabel, String description) {
       case "where" ->
           new ParameterHelp(
               "FILTER",
-              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=."
-                  + (form.parameters().contains("compare") && form != QueryForm.SERIES
-                      ? " With --compare, also by its earlier count: 'compared.purchases>0'."
-                      : "")
-                  + " Repeatable; all must hold.");
+              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. Repeatable; all must hold.");
       case "key" ->
           new ParameterHelp(
               "KEY",
               form == QueryForm.ANOMALIES
                   ? "Instead of the argument KEY. Repeat it for the sum of several keys."
-                  : "Rank only these keys, such as the friends of a player. Repeatable, up to 10,000 times.");
+                  : "Rank only these keys. Repeatable, up to 10,000 times.");
       case "offset" ->
           new ParameterHelp("N", "Skip this many rows: 500 starts at rank 501. Default: 0.");
       case "prefix" -> new ParameterHelp("TEXT", "Read only keys that start with this string.");
@@ -47,8 +43,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "contains" -> new ParameterHelp("TEXT", "Read only keys that contain this string.");
       case "except" ->
           new ParameterHelp(
-              "KEY",
-              "Exclude this key, such as a banned player; ranks close the gap. Repeatable, up to 10,000 times.");
+              "KEY", "Exclude this key; ranks close the gap. Repeatable, up to 10,000 times.");
       case "value" ->
           new ParameterHelp(
               "VALUE",
@@ -71,7 +66,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "score" ->
           new ParameterHelp(
               "TERMS",
-              "Compute and rank by a weighted sum, 0.1*views+10*purchases, or a ratio, purchases/views. Keys with a denominator of 0 are not ranked.");
+              "Compute and rank by a weighted sum, 0.1*views+10*purchases, or a ratio, purchases/views.");
       case "keys" -> new ParameterHelp("", "Add the number of matching keys.");
       case "zeros" ->
           new ParameterHelp(
@@ -146,8 +141,8 @@ record ParameterHelp(String valueLabel, String description) {
 
   private static String last(QueryForm form) {
     return form == QueryForm.SERIES
-        ? "Instead of --start: the length of the series, for example 30m, 48h or 7d. Default: 1d, or all time with a step of week, quarter or year."
-        : "Instead of --window: a sliding span of at most 400 days, for example 1500ms, 90s, 30m, 24h or 7d. The result states the whole buckets that it covers.";
+        ? "Instead of --start: the length of the series, such as 48h. Default: 1d, or all time with a step of week, quarter or year."
+        : "Instead of --window: a sliding span of at most 400 days, such as 90s or 7d. The result states the whole buckets that it covers.";
   }
 
   private static String at(QueryForm form) {
@@ -186,7 +181,7 @@ record ParameterHelp(String valueLabel, String description) {
   }
 
   private static String compare(QueryForm form) {
-    return "Compare with an earlier time. week: the same hours a week before. period: the time right before. year: the same weekday or months a year before. For a window in progress, only the elapsed part is compared."
+    return "Compare with an earlier time. week: the same hours a week before. period: the time right before. year: the same weekday or months a year before. For a window in progress, only the elapsed part is compared. previous: like period, but the whole earlier window. Except in a series, --where can filter by the earlier count: 'compared.purchases>0'."
         + (form == QueryForm.RANK
             ? " Without a value: the rank in the whole previous window or span."
             : "");

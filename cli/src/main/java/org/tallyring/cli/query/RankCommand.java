@@ -16,18 +16,13 @@ import picocli.CommandLine.Parameters;
     name = "rank",
     description = {
       "Shows the ranks of keys among all keys, or the rank of a label value.",
-      "Not available for heavy_hitters metrics, which do not hold every key."
+      "Not available for heavy_hitters metrics."
     },
     footer = {
       "",
       "Examples:",
-      "  tally rank sku-17",
-      "  tally rank sku-17 sku-4 sku-9",
       "  tally rank sku-17 --neighbors 3 --output tsv",
-      "  tally rank sku-17 --window day --at current --compare week",
-      "  tally rank sku-17 --metric views --by country",
-      "  tally rank --metric views --by country --value DE",
-      "  tally rank sku-17 --step day --last 7d"
+      "  tally rank --metric views --by country --value DE"
     })
 public final class RankCommand extends QueryCommand {
 

@@ -19,8 +19,7 @@ import picocli.CommandLine.Command;
       "",
       "Examples:",
       "  tally ranking --window month --at 2012-07",
-      "  tally ranking --page-size all --output csv",
-      "  tally ranking --page-size 1000 --output csv --page-token TOKEN"
+      "  tally ranking --page-size all --output csv"
     })
 public final class RankingCommand extends QueryCommand {
 

@@ -23,19 +23,13 @@ import picocli.CommandLine.Parameters;
     name = "series",
     description = {
       "Shows the counts of a key, or the total of all keys, step by step.",
-      "Each step is counted as a whole, also if --start or --end is a time in it. A step in progress has its count so far."
+      "Each step is counted as a whole. A step in progress has its count so far."
     },
     footer = {
       "",
       "Examples:",
-      "  tally series sku-17",
-      "  tally series sku-17 --step minute --last 30m",
       "  tally series sku-17 --metric purchases --step day --start 2012-07-01 --end 2012-08-01",
-      "  tally series sku-17 --step hour --last 48h --output tsv",
-      "  tally series sku-17 --step day --last 7d --compare week",
-      "  tally series --step 6h --last 7d --by key -k 5 --top overall",
-      "  tally series --step week --window year --at current --keys",
-      "  tally series --metric views --step day --last 30d --by country --output csv"
+      "  tally series --step 6h --last 7d --by key -k 5 --top overall"
     })
 public final class SeriesCommand extends QueryCommand {
 

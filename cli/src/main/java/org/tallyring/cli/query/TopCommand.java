@@ -15,22 +15,11 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  tally top",
-      "  tally top --metric purchases -k 100 --output tsv",
       "  tally top --window day --at 2012-07-04",
-      "  tally top --window hour --at current --watch",
       "  tally top --last 24h",
-      "  tally top --last 1h --at 2012-07-04T07:15",
-      "  tally top --start 2012-07-01 --end 2012-07-15 --prefix /blog/ --output csv",
-      "  tally top --metric views --include clicks,purchases --where 'purchases>=10'",
-      "  tally top --score 0.1*views+1*clicks+10*purchases",
       "  tally top --score purchases/views --where 'views>=100' --order asc",
-      "  tally top --metric stock --where 'stock<=3' --order asc --zeros",
       "  tally top --metric sales --window month --compare previous --where 'sales=0,compared.sales>0' --zeros",
-      "  tally top --metric views --where country=DE",
-      "  tally top --metric views --by country",
-      "  tally top --metric views --by country,key -k 3",
-      "  tally top --window day --compare week"
+      "  tally top --metric views --by country,key -k 3"
     })
 public final class TopCommand extends QueryCommand {
 

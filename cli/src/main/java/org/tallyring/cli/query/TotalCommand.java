@@ -10,13 +10,8 @@ import picocli.CommandLine.Command;
     footer = {
       "",
       "Examples:",
-      "  tally total",
       "  tally total --metric purchases --window day --at current",
-      "  tally total --last 24h --output tsv",
-      "  tally total --metric views --by country",
-      "  tally total --last 28d --by weekday",
-      "  tally total --window quarter --keys --where 'purchases>=2'",
-      "  tally total --window day --at current --compare week"
+      "  tally total --metric views --by country"
     })
 public final class TotalCommand extends QueryCommand {
 

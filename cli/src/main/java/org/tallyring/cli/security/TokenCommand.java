@@ -80,7 +80,6 @@ public final class TokenCommand {
       footer = {
         "",
         "Examples:",
-        "  tally token create --role read:*",
         "  tally token create checkout --role write:shop --role read:shop --until 2027-12-31"
       })
   private static final class Create implements Callable<Integer> {

@@ -9,13 +9,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "aggregator",
     description = "Runs an aggregator, which merges rankings and serves queries, until Ctrl-C.",
-    footer = {
-      "",
-      "Examples:",
-      "  tally aggregator --config aggregator.conf",
-      "  tally aggregator --set aggregator.port=8080 --set"
-          + " aggregator.seeds=10.0.0.1:7071,10.0.0.2:7072"
-    })
+    footer = {"", "Examples:", "  tally aggregator --config aggregator.conf"})
 public final class AggregatorCommand implements Callable<Integer> {
 
   private final Roles roles;

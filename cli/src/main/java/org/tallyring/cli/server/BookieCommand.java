@@ -15,12 +15,7 @@ import picocli.CommandLine.Mixin;
     name = "bookie",
     description = "Runs a bookie, which stores the journals, until Ctrl-C.",
     synopsisSubcommandLabel = "[remove | replace | accept-loss]",
-    footer = {
-      "",
-      "Examples:",
-      "  tally bookie --config bookie.conf",
-      "  tally bookie --config bookie.conf --set bookie.data-dir=/var/lib/tallyring/bookie-1"
-    })
+    footer = {"", "Examples:", "  tally bookie --config bookie.conf"})
 public final class BookieCommand implements Callable<Integer> {
 
   private final Roles roles;

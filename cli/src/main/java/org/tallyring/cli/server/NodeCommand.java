@@ -14,12 +14,7 @@ import picocli.CommandLine.Mixin;
     description =
         "Runs a node: a bookie, a shard, an aggregator and optionally a ZooKeeper voter, until Ctrl-C.",
     synopsisSubcommandLabel = "[remove]",
-    footer = {
-      "",
-      "Examples:",
-      "  tally node --config node-1.conf",
-      "  tally node --config node-1.conf --set node.data-dir=/var/lib/tallyring/node-1"
-    })
+    footer = {"", "Examples:", "  tally node --config node-1.conf"})
 public final class NodeCommand implements Callable<Integer> {
 
   private final Roles roles;

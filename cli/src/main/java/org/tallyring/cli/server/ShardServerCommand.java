@@ -12,7 +12,6 @@ import picocli.CommandLine.Mixin;
     footer = {
       "",
       "Examples:",
-      "  tally shard-server --config shard-server.conf",
       "  tally shard-server --config shard-server.conf --set shard.id=shard-2 --set shard.port=7072"
     })
 public final class ShardServerCommand implements Callable<Integer> {

@@ -17,14 +17,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "standalone",
-    description = {
-      "Runs a whole cluster in one process, by default on loopback, until Ctrl-C.",
-      "It prints one line with its address when it is ready."
-    },
+    description = {"Runs a whole cluster in one process, by default on loopback, until Ctrl-C."},
     footer = {
       "",
       "Examples:",
-      "  tally standalone",
       "  tally standalone --data /var/lib/tallyring --shards 4",
       "  tally standalone --demo"
     })

@@ -9,12 +9,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "zookeeper",
     description = "Runs a ZooKeeper server, single or in an ensemble, until Ctrl-C.",
-    footer = {
-      "",
-      "Examples:",
-      "  tally zookeeper --config zookeeper.conf",
-      "  tally zookeeper --set zookeeper.data-dir=/var/lib/tallyring/zookeeper"
-    })
+    footer = {"", "Examples:", "  tally zookeeper --config zookeeper.conf"})
 public final class ZooKeeperCommand implements Callable<Integer> {
 
   private final Roles roles;

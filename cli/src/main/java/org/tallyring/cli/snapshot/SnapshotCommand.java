@@ -162,8 +162,7 @@ public final class SnapshotCommand {
         "A missing namespace is created. An existing one must have the same metrics,"
             + " and loses what it has counted since the snapshot. If the command is"
             + " interrupted, run it again.",
-        "An argument that is not a valid snapshot name is read as a file: write"
-            + " ./monday for a file named monday."
+        "Write ./monday for a file whose name is also a valid snapshot name."
       },
       footer = {
         "",
