@@ -27,6 +27,9 @@ import org.tallyring.proto.v1.ErrorReason;
  * server stays open while the next one runs, so a false alarm costs no progress. State is confined
  * to the loop.
  *
+ * <p>When a read has waited 0.25 s, its server is probed, and counts as stalled if the probe gets
+ * no response within 1 s. Later reads skip it until it has responded for 5 s.
+ *
  * @param <A> the response type
  */
 final class ReadCall<A> {

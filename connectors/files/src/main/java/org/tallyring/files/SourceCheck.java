@@ -37,6 +37,9 @@ import org.tallyring.mapping.RowHandler;
  * <p>A file that ends before its last counted line is a conflict, unless the longer one is an input
  * too or its name is a rotated one. The counted part of a pipe is copied to a temporary file for
  * the comparison.
+ *
+ * <p>A file keeps the quoting and the leading total rows that its first import detected, until that
+ * import is undone.
  */
 final class SourceCheck {
 

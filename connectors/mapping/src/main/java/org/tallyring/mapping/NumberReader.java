@@ -11,6 +11,9 @@ import org.tallyring.proto.namespace.Decimals;
 /**
  * Reads the cells of {@link InputColumns#numbers} in one input, and resolves ambiguous ones such as
  * {@code 1.250}. Not thread-safe.
+ *
+ * <p>In change events, durations and forms such as {@code 1-}, {@code RM5} and {@code R 20} are not
+ * numbers.
  */
 public final class NumberReader {
 

@@ -20,7 +20,12 @@ import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Resolves the time of a query to retained buckets. Trends have their own {@link TrendPlanner}. */
+/**
+ * Resolves the time of a query to retained buckets. Trends have their own {@link TrendPlanner}.
+ *
+ * <p>A funnel reads the finest level that is retained for its whole time, and has at most {@link
+ * #MAX_BUCKETS} buckets in it.
+ */
 public final class TimePlanner {
 
   /** The most buckets that a funnel or a cycle reads one by one. */

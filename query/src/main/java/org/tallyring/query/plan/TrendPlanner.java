@@ -34,6 +34,9 @@ import org.tallyring.topology.window.WindowLevel;
  * them.
  *
  * <p>The time right before is the previous 24 hours or 7 days, scaled to the present total.
+ *
+ * <p>A sliding window uses the minutes that it retains. For a distinct metric, the whole window
+ * counts as elapsed.
  */
 public final class TrendPlanner {
 
