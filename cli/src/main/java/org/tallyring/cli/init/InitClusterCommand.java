@@ -126,7 +126,7 @@ final class InitClusterCommand implements Callable<Integer> {
       names = "--ranges",
       paramLabel = "N",
       description =
-          "The number of ranges: a power of two, 1 to 4096. It cannot be changed later. Default: 64.")
+          "The number of ranges: a power of two, 1 to 4096. Changing it needs a restore. Default: 64.")
   private @Nullable Integer ranges;
 
   @Option(

@@ -37,7 +37,8 @@ public final class MetricFields {
           morris: approximate, two bytes per counter.
           heavy_hitters: the keys with the highest counts, in bounded memory.
           distinct: the approximate number of distinct users.
-                      max, min, last: the highest, lowest or latest value instead of a sum.""")),
+          max, min, last: the highest, lowest or latest value instead of a sum.\
+          """)),
               Arrays.stream(StrategyParameter.values()).map(StrategyParameter::field))
           .toList();
 
