@@ -1437,6 +1437,9 @@
     <profile>
       <!-- The pure code, the models and the simulation, for `mvn test -Pquick -pl shard-server -am`. -->
       <id>quick</id>
+      <properties>
+        <test.model.tries>2</test.model.tries>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -1451,6 +1454,14 @@
                 <include>**/*ModelTest.java</include>
                 <include>**/*SimulationTest.java</include>
               </includes>
+              <!-- Each of these takes longer than 7 s. -->
+              <excludes>
+                <exclude>**/MaintainedViewsTest.java</exclude>
+                <exclude>**/RuleArrivalTest.java</exclude>
+                <exclude>**/SmallHeapTest.java</exclude>
+                <exclude>**/StoredSketchesTest.java</exclude>
+                <exclude>**/UsualTest.java</exclude>
+              </excludes>
             </configuration>
           </plugin>
         </plugins>
