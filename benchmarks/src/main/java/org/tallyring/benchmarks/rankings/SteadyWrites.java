@@ -1,5 +1,7 @@
 package org.tallyring.benchmarks.rankings;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.util.concurrent.Futures;
 import java.io.IOException;
 import java.util.concurrent.FutureTask;
@@ -43,6 +45,6 @@ public final class SteadyWrites {
     } finally {
       done.set(true);
     }
-    FixedRate.require("steady writes", Futures.getUnchecked(writing), RATE);
+    FixedRate.require("steady writes", requireNonNull(Futures.getUnchecked(writing)), RATE);
   }
 }
