@@ -68,7 +68,7 @@ final class RedisTarget implements Target {
 
   @Override
   public Producer producer(int sender, int senders) {
-    return new PipelineProducer(sender, Shares.of(pipelines, sender, senders));
+    return new PipelineProducer(Shares.of(pipelines, sender, senders));
   }
 
   @Override
@@ -115,7 +115,7 @@ final class RedisTarget implements Target {
 
     private int next;
 
-    PipelineProducer(int sender, List<Pipeline> assigned) {
+    PipelineProducer(List<Pipeline> assigned) {
       this.assigned = assigned;
     }
 

@@ -136,7 +136,9 @@ final class EnsembleZooKeeperTest {
     ensemble.elect(1);
     await("the leader to listen")
         .ignoreExceptions()
-        .untilAsserted(() -> new Socket(HOST, ensemble.first.quorumPort()).close());
+        .untilAsserted(
+            () ->
+                new Socket(InetAddress.getLoopbackAddress(), ensemble.first.quorumPort()).close());
 
     await("the leader to resign")
         .until(
@@ -225,7 +227,9 @@ final class EnsembleZooKeeperTest {
           closer.register(
               await()
                   .ignoreExceptions()
-                  .until(() -> new Socket(HOST, first.electionPort()), Socket::isConnected));
+                  .until(
+                      () -> new Socket(InetAddress.getLoopbackAddress(), first.electionPort()),
+                      Socket::isConnected));
       socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.getOutputStream().write(ByteBuffer.allocate(Long.BYTES).putLong(id).array());
       Voter voter = new Voter(socket);

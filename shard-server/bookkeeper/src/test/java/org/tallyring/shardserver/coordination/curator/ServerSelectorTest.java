@@ -160,7 +160,8 @@ final class ServerSelectorTest {
   void theClientsSleepBeforeAReconnectConsumesTheInterrupt(@TempDir Path directory)
       throws Exception {
     try (TestingServer server = LocalZooKeeper.start(directory, SESSION_MILLIS / 10)) {
-      InetSocketAddress address = new InetSocketAddress("127.0.0.1", server.getPort());
+      InetSocketAddress address =
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
       InterruptRecorder recorder =
           new InterruptRecorder(
               new ServerSelector(new StaticHostProvider(List.of(address, address))),
