@@ -81,7 +81,7 @@ public final class AgingRun implements Callable<Integer> {
 
   @Option(
       names = "--keep",
-      description = "Keep that directory, for a standalone , and skip the failover.")
+      description = "Keep that directory, for a standalone, and skip the failover.")
   private boolean keep;
 
   @Mixin private LauncherOptions launcher = new LauncherOptions();

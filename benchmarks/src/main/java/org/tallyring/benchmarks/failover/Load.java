@@ -21,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.client.Increment;
 import org.tallyring.client.Query;
@@ -82,6 +83,8 @@ final class Load implements AutoCloseable {
   private final AtomicLong sent = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private final Map<Figure, Double> longest = new ConcurrentHashMap<>();
+  private final AtomicLong scheduled = new AtomicLong();
+  private final long startedAt;
   private volatile long faultEnd = Long.MAX_VALUE;
   private final AtomicLong lastRead = new AtomicLong(System.nanoTime());
 
@@ -109,6 +112,7 @@ final class Load implements AutoCloseable {
         KEYS.stream().mapToLong(key -> counts.getOrDefault(key, 0L)).summaryStatistics();
     sent.set(Math.max(eventIds, rounds.getMax() * KEYS.size()));
     send(rounds.getMin() * KEYS.size(), sent.get(), 1);
+    startedAt = System.nanoTime();
     var unusedBatches =
         timer.scheduleWithFixedDelay(
             this::writeFromLibraries, 0, LIBRARY_PERIOD_MILLIS, TimeUnit.MILLISECONDS);
@@ -162,6 +166,7 @@ final class Load implements AutoCloseable {
   }
 
   private void write() {
+    scheduled.incrementAndGet();
     try {
       time(WRITE_WAIT, System.nanoTime(), writer.recordAsync(increment(sent.getAndIncrement())));
     } catch (TallyringException full) {
@@ -232,6 +237,7 @@ final class Load implements AutoCloseable {
 
   /** Ends the load, prints the comparison of all counts, and returns whether they are exact. */
   boolean verify() throws IOException, InterruptedException {
+    double rate = scheduled.get() * 1e9 / (System.nanoTime() - startedAt);
     timer.shutdown();
     timer.awaitTermination(WRITE_DEADLINE.toSeconds(), TimeUnit.SECONDS);
     closeLibraries();
@@ -251,6 +257,7 @@ final class Load implements AutoCloseable {
     }
     System.out.printf(
         "%nsent=%d failed=%d lost=%d doubled=%d%n", sent.get(), failed.get(), lost, doubled);
+    FixedRate.require("writes", rate, 1e6 / WRITE_PERIOD_MICROS);
     return failed.get() + lost + doubled == 0;
   }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.tallyring.benchmarks.process.Endpoint;
+import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.rankings.WaitingThreads;
 import org.tallyring.benchmarks.redis.RedisServer;
 import org.tallyring.benchmarks.redis.RespConnection;
@@ -42,6 +43,8 @@ enum ReadLoad implements Load {
       client.flush();
       return new Sample(
           rate, null, null, null, client.totals().failed() + client.totals().inDoubt());
+    } catch (FixedRate.MissedException missed) {
+      return failed(missed);
     }
   }
 
@@ -80,7 +83,15 @@ enum ReadLoad implements Load {
       double rate =
           WaitingThreads.rateDuring(count -> increment(writer, count), reads, LEAD_IN, length);
       return new Sample(rate, null, null, null, 0);
+    } catch (FixedRate.MissedException missed) {
+      return failed(missed);
     }
+  }
+
+  /** One bad sample must not discard the others. */
+  private static Sample failed(FixedRate.MissedException missed) {
+    System.err.println(missed.getMessage());
+    return new Sample(0, null, null, null, 1);
   }
 
   private static void increment(RespConnection redis, int count) throws IOException {

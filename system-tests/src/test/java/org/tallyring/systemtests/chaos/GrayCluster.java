@@ -131,15 +131,18 @@ final class GrayCluster implements AutoCloseable {
     }
   }
 
-  /** Ends all faults, and starts each node that has exited, as a supervisor would. */
+  /** Ends all faults. */
   void repair() {
     nft("flush table bridge faults");
-    for (String host : NODES) {
-      delayFsync(host, Duration.ZERO);
-      if (!requireNonNull(nodes.get(host)).isAlive()) {
-        startNode(host);
-      }
-    }
+    NODES.forEach(host -> delayFsync(host, Duration.ZERO));
+  }
+
+  /** Starts each node that has exited, as a supervisor would, and returns their hosts. */
+  List<String> restartExited() {
+    List<String> exited =
+        NODES.stream().filter(host -> !requireNonNull(nodes.get(host)).isAlive()).toList();
+    exited.forEach(this::startNode);
+    return exited;
   }
 
   /** Returns and resets the longest gaps. A gap of the Java clients counts once it has ended. */

@@ -64,6 +64,7 @@ public final class GrayRun implements AutoCloseable {
    * @param time must exceed the allowed gap, so that waiting for the repair fails the test
    */
   public void survive(GrayFault fault, boolean atLeader, Duration time) throws IOException {
+    assertThat(time.toMillis()).as("the length of a fault").isGreaterThan(maxGapMillis);
     String leader = cluster.leader();
     List<String> peers = new ArrayList<>(GrayCluster.NODES);
     peers.remove(leader);
@@ -75,12 +76,14 @@ public final class GrayRun implements AutoCloseable {
     Figures.print("%s at %s, with the leader %s, at %s", fault, node, leader, Instant.now());
     Gaps during;
     JsonNode status;
+    List<String> exited;
     try {
       fault.inject(cluster, node, peers, time);
       during = cluster.takeGaps();
       status = cluster.status(sound.get(0));
     } finally {
       cluster.repair();
+      exited = cluster.restartExited();
     }
     awaitBalanced();
     assertThat(cluster.differences()).as("differences (seed %d)", seed).isEmpty();
@@ -91,6 +94,10 @@ public final class GrayRun implements AutoCloseable {
         fault, longest(during, sound), longest(after, sound));
     assertThat(longest(during, sound)).as("%s", during).isLessThan(maxGapMillis);
     assertThat(longest(after, sound)).as("after the repair: %s", after).isLessThan(maxGapMillis);
+    assertThat(exited).as("the nodes that have exited").isEmpty();
+    assertThat(sound)
+        .as("a sound node passes its health check: %s", during)
+        .allMatch(host -> requireNonNull(during.nodes().get(host)).health() < maxGapMillis);
     if (!fault.affectsClientLink()) {
       assertThat(during.nodes().values())
           .as("a node that cannot serve fails its health check")

@@ -25,9 +25,9 @@ final class NodeProbe {
   /**
    * The longest times without a success, in milliseconds.
    *
-   * @param whileHealthy of both kinds, while a load balancer would have used the node
+   * @param whileHealthy of writes or rankings, while a load balancer would have used the node
    */
-  record Gaps(long write, long ranking, long whileHealthy) {}
+  record Gaps(long write, long ranking, long health, long whileHealthy) {}
 
   private static final long PAUSE_MILLIS = 250;
 
@@ -52,7 +52,7 @@ final class NodeProbe {
   private long droppedAt = now();
 
   @GuardedBy("this")
-  private Gaps longest = new Gaps(0, 0, 0);
+  private Gaps longest = new Gaps(0, 0, 0, 0);
 
   /** Creates the namespace, and sends requests until the process ends. */
   NodeProbe(ClusterApi node, String namespace) {
@@ -111,13 +111,14 @@ final class NodeProbe {
         new Gaps(
             Math.max(longest.write(), now - writtenAt.get()),
             Math.max(longest.ranking(), now - rankedAt.get()),
+            Math.max(longest.health(), now - healthyAt.get()),
             Math.max(longest.whileHealthy(), now - Math.max(servedAt, droppedAt)));
   }
 
   /** Returns and resets the longest gaps, including those that have not ended. */
   synchronized Gaps takeGaps() {
     Gaps taken = longest;
-    longest = new Gaps(0, 0, 0);
+    longest = new Gaps(0, 0, 0, 0);
     return taken;
   }
 
