@@ -30,11 +30,17 @@ public final class StreamRelay<Q, R> implements ClientResponseObserver<Q, R> {
     stream.disableAutoRequestWithInitial(1);
   }
 
-  private synchronized void requestNext() {
-    if (!requested && owner != null && call.isReady()) {
+  private void requestNext() {
+    ClientCallStreamObserver<Q> stream;
+    synchronized (this) {
+      if (requested || owner == null || !call.isReady()) {
+        return;
+      }
       requested = true;
-      owner.request(1);
+      stream = owner;
     }
+    // An owner in this process takes its own lock for a request, and holds it while it sends.
+    stream.request(1);
   }
 
   @Override
