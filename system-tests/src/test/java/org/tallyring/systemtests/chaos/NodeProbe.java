@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.awaitility.Awaitility.await;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.StatusRuntimeException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
@@ -128,7 +129,13 @@ final class NodeProbe {
       // This decides a batch that is in doubt.
       await("a batch").pollInSameThread().until(this::write);
       long expected = acknowledged;
-      Map<String, Long> counts = node.counts(namespace, RestBatches.METRIC, RestBatches.KEYS);
+      // After a cut link, the first call may find that the node has reset the connection.
+      Map<String, Long> counts =
+          await("the counts")
+              .pollInSameThread()
+              .ignoreException(StatusRuntimeException.class)
+              .until(
+                  () -> node.counts(namespace, RestBatches.METRIC, RestBatches.KEYS), any -> true);
       return RestBatches.KEYS.stream()
           .filter(key -> counts.getOrDefault(key, 0L) != expected)
           .map(
