@@ -18,7 +18,7 @@ import org.tallyring.shardserver.journal.Position;
 /**
  * Reads ledger entries in order, prefetching one chunk while the consumer processes another.
  * BookKeeper sends one request per entry, so the chunk size bounds both in-flight requests and
- * memory: at most two chunks.
+ * memory: two chunks, and a second copy of each one whose read stalls.
  */
 final class ChunkedReader {
 
