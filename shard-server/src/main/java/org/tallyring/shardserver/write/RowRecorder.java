@@ -89,7 +89,7 @@ public final class RowRecorder {
     this.clusterId = clusterId;
     this.table = table;
     this.router = router;
-    this.unchanged = new UnchangedCounts(counts);
+    this.unchanged = new UnchangedCounts(counts, meters);
     this.meters = meters;
     this.namespaces = namespaces;
     this.clock = clock;

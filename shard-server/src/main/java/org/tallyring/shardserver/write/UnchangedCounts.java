@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.topology.name.KeyRules;
@@ -28,7 +29,7 @@ import org.tallyring.topology.name.KeyRules;
  * of 0 with a quota. They have no row for a range to report on, so their keys are read after the
  * request's writes.
  */
-record UnchangedCounts(CountsReader reader) {
+record UnchangedCounts(CountsReader reader, ShardMeters meters) {
 
   private record QuotaRead(String metric, Quota quota) {}
 
@@ -87,7 +88,7 @@ record UnchangedCounts(CountsReader reader) {
                           .setCount(indexes.get(i), state.toBuilder().setScale(scale).build());
                     }
                   })
-              .exceptionally(failure -> leaveOut(call, indexes, failure));
+              .exceptionally(failure -> fail(call, indexes, failure));
     }
     return done;
   }
@@ -111,16 +112,23 @@ record UnchangedCounts(CountsReader reader) {
                         indexes.get(i), count.setCount(found.getCounts(i).getCount()).build());
               }
             })
-        .exceptionally(failure -> leaveOut(call, indexes, failure));
+        .exceptionally(failure -> fail(call, indexes, failure));
   }
 
-  private static @Nullable Void leaveOut(
-      RecordCall call, List<Integer> indexes, Throwable failure) {
+  private @Nullable Void fail(RecordCall call, List<Integer> indexes, Throwable failure) {
     Status cause = Errors.toProto(Calls.toStatus(failure));
+    ErrorReason reason = Errors.reasonOf(cause);
+    // The metric was deleted after the conversion. A plain request may be a duplicate as a whole,
+    // which only its retry can find out.
+    if (reason == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND && call.request().getPartial()) {
+      indexes.forEach(index -> call.outcomes().reject(index, reason, cause.getMessage()));
+      meters.rejected(reason, indexes.size());
+      return null;
+    }
     call.outcomes()
         .leaveOut(
             indexes,
-            Errors.reasonOf(cause) == ErrorReason.ERROR_REASON_UPGRADE_REQUIRED
+            reason == ErrorReason.ERROR_REASON_UPGRADE_REQUIRED
                 ? cause
                 : Errors.toProto(
                     Errors.of(

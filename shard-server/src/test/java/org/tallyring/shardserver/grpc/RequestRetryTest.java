@@ -224,6 +224,36 @@ final class RequestRetryTest {
     assertThat(count("clicks", 0)).isEqualTo(5);
   }
 
+  /** The first shard converts the request with a stale view, and the second reads the count. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aZeroIsRejectedIfItsMetricIsDeletedBeforeItsCountIsRead(boolean quota) {
+    startWithRevenue();
+    Increment.Builder zero = order(2, 0).removeAmounts("clicks");
+    if (quota) {
+      zero = increment("revenue", 2, 0);
+      zero.getLimitedBuilder()
+          .setPer(Window.WINDOW_DAY)
+          .setMaximum(Amount.newBuilder().setInteger(1))
+          .setDelta(Amount.newBuilder().setInteger(0));
+    }
+    RecordRequest.Builder request =
+        request(0, zero, increment("clicks", 0, 5)).setReturnCounts(true);
+    assertThat(record(request)).containsExactly("APPLIED", "APPLIED");
+    AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+        .deleteMetric(
+            DeleteMetricRequest.newBuilder().setNamespace("default").setMetric("revenue").build());
+    cluster.connection(SECOND).releaseViews();
+
+    RecordResponse during = counters.record(request.build());
+    assertThat(record(request)).containsExactly("METRIC_NOT_FOUND", "DUPLICATE");
+    cluster.tell();
+
+    RecordResponse after = counters.record(request.build());
+    assertThat(during.toBuilder().clearFailures().build())
+        .isEqualTo(after.toBuilder().clearFailures().build());
+  }
+
   @Test
   void aPlainRequestThatHasBecomeInvalidIsADuplicateOrInDoubt() {
     startWithRevenue();
