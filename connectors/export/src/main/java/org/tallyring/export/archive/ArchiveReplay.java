@@ -238,7 +238,8 @@ public final class ArchiveReplay {
             work.history.last(),
             Namespaces.eventIdHorizonMillis(prepared),
             work.positions.highest(),
-            row -> row.position() < start || isUnsent.test(row) || !work.outdated.isEmpty());
+            row -> row.position() < start || isUnsent.test(row) || !work.outdated.isEmpty(),
+            new ReleasedIds(work.selection, deletions));
     try (EventSink sink = sink(cluster, work, prepared, part)) {
       Set<String> refilled =
           work.selection instanceof Recount ? prepared.getDeletedMetricsMap().keySet() : Set.of();

@@ -31,6 +31,7 @@ final class ReplayedIds {
   private final ArchiveCommit last;
   private final long counted;
   private final Predicate<ArchivedRow> wasReplayed;
+  private final ReleasedIds released;
   private final long sentSinceMillis;
   private final long rememberedSinceMillis;
   private @Nullable BloomFilter<CharSequence> used;
@@ -48,11 +49,13 @@ final class ReplayedIds {
       ArchiveCommit last,
       long horizonMillis,
       long counted,
-      Predicate<ArchivedRow> wasReplayed) {
+      Predicate<ArchivedRow> wasReplayed,
+      ReleasedIds released) {
     this.archive = archive;
     this.last = last;
     this.counted = counted;
     this.wasReplayed = wasReplayed;
+    this.released = released;
     sentSinceMillis = System.currentTimeMillis() - horizonMillis;
     rememberedSinceMillis = sentSinceMillis - horizonMillis - MARGIN_MILLIS;
   }
@@ -65,7 +68,7 @@ final class ReplayedIds {
       return false;
     }
     used = used == null ? load() : used;
-    boolean isFirst = used.put(identity(row));
+    boolean isFirst = used.put(identity(row)) && !released.mayInclude(row);
     // The target of a recount keeps the id of an undone event.
     if (row.isUndo()) {
       return false;
@@ -101,12 +104,15 @@ final class ReplayedIds {
             Funnels.unencodedCharsFunnel(),
             rows,
             Math.max(FALSE_POSITIVE_RATE, Math.pow(0.5, Math.log(2) * MAX_FILTER_BITS / rows)));
-    for (ArchiveHistory.DataFile file : Iterables.filter(files, each -> each.start() <= counted)) {
+    long upTo = Math.max(counted, released.lastPosition());
+    for (ArchiveHistory.DataFile file : Iterables.filter(files, each -> each.start() <= upTo)) {
       try {
         archive.readRows(
             file,
             row -> {
-              if (!row.eventId().isEmpty() && row.position() <= counted && wasReplayed.test(row)) {
+              if (!row.eventId().isEmpty()
+                  && ((row.position() <= counted && wasReplayed.test(row))
+                      || released.isNamedBy(row))) {
                 filter.put(identity(row));
               }
             });

@@ -1,0 +1,95 @@
+package org.tallyring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.proto.v1.Amount;
+import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.shardserver.history.StorageFormat;
+
+/** Recovers events whose ids the backup has, and that counted again after their key's deletion. */
+final class ReusedEventIdsTest {
+
+  private static final String IMPORT =
+      "replay ~/log.csv --key page --event-id id --time at --metric clicks --namespace shop --source ";
+
+  @TempDir private Path directory;
+  @AutoClose private ArchivedShop shop;
+
+  @BeforeEach
+  void start() throws IOException {
+    shop = new ArchivedShop(directory, 4, StorageFormat.LATEST);
+    shop.create("shop");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true,  web,   true",
+    "true,  other, false",
+    "false, web,   false",
+    "false, other, true"
+  })
+  void anImportThatFollowsAnUndoAndADeletionIsRecovered(
+      boolean undoesFirst, String source, boolean archivesFirstImport) throws IOException {
+    Files.writeString(directory.resolve("log.csv"), "page,id,at\na,x,2024-01-01\nb,y,2024-01-01\n");
+    shop.run(IMPORT + "web");
+    shop.export("lake");
+    if (!archivesFirstImport) {
+      for (Path file : shop.files("lake", ".parquet")) {
+        Files.delete(file);
+      }
+    }
+    shop.run("backup --to ~/backup");
+    String undo = IMPORT + "web --undo --yes";
+    String delete = "key delete --namespace shop --yes a";
+    (undoesFirst ? List.of(undo, delete) : List.of(delete, undo)).forEach(shop::run);
+    assertThat(shop.run(IMPORT + source).out()).startsWith("recorded 2,");
+
+    loseAndRecover();
+
+    assertThat(counts("clicks")).containsExactly(1L, 1L);
+    assertThat(shop.run(IMPORT + source).out()).startsWith("recorded 0,");
+  }
+
+  @Test
+  void aValueThatIsSentAgainAfterItsDeletionIsRecovered() {
+    shop.run("metric create best --strategy max --namespace shop");
+    Increment valid =
+        ArchivedShop.event("a", 1).toBuilder()
+            .setMetric("best")
+            .clearDelta()
+            .setValue(Amount.newBuilder().setInteger(7))
+            .build();
+    shop.record("shop", List.of(valid));
+    shop.export("lake");
+    shop.run("backup --to ~/backup");
+    shop.run("key delete --namespace shop --metric best --yes a");
+    shop.record("shop", List.of(valid));
+    assertThat(counts("best")).containsExactly(7L, 0L);
+
+    loseAndRecover();
+
+    assertThat(counts("best")).containsExactly(7L, 0L);
+  }
+
+  private void loseAndRecover() {
+    shop.export("lake");
+    shop.delete();
+    shop.run("restore ~/backup --namespace shop");
+    shop.run("replay ~/lake --namespace shop");
+  }
+
+  private List<Long> counts(String metric) {
+    return shop.counts("shop", metric, WindowSelector.getDefaultInstance(), List.of("a", "b"));
+  }
+}
