@@ -30,7 +30,7 @@ final class CircuitBreaker {
   @GuardedBy("this")
   private long calledAt;
 
-  /** Null while it is closed. */
+  /** Null while no probe is in flight. */
   @GuardedBy("this")
   private @Nullable Function<Duration, CompletableFuture<?>> probe;
 
@@ -40,18 +40,20 @@ final class CircuitBreaker {
 
   /** Whether a call must fail at once. */
   synchronized boolean rejects(Function<Duration, CompletableFuture<?>> read) {
-    if (probe != null) {
+    boolean open = probe != null && timeouts == TIMEOUTS;
+    if (open) {
       probe = read;
       calledAt = nanos.getAsLong();
     }
-    return probe != null;
+    return open;
   }
 
-  synchronized void decided() {
+  /** Closes it, because a server has decided a call or shed a read. */
+  synchronized void responded() {
     timeouts = 0;
   }
 
-  /** Notes a call that has timed out, and returns whether it is the first since a decision. */
+  /** Notes a call that has timed out, and returns whether it is the first since a response. */
   boolean timedOut(Function<Duration, CompletableFuture<?>> read) {
     synchronized (this) {
       timeouts = Math.min(timeouts + 1, TIMEOUTS);

@@ -14,6 +14,7 @@ import java.util.function.Function;
 import org.tallyring.client.recording.CountedOutcome;
 import org.tallyring.client.recording.Row;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RowCount;
 
@@ -41,6 +42,7 @@ final class QuotaCall {
   private final CountedOutcome outcome;
   private final long shedBefore;
   private final boolean skipped;
+  private volatile boolean readWasShed;
 
   QuotaCall(ClientRuntime runtime, Row row, boolean onlyReads, Quota quota) {
     this.runtime = runtime;
@@ -78,7 +80,16 @@ final class QuotaCall {
 
   private CompletableFuture<RowCount> read(Duration timeout) {
     Reader reader = runtime.reader();
-    return reader.sendInternal(new CountRequests(reader.namespace()).quota(row, quota), timeout);
+    var request = new CountRequests(reader.namespace()).quota(row, quota);
+    return reader.sendInternal(request.reportingFailures(this::readFailed), timeout);
+  }
+
+  /** A read that is shed until its deadline would otherwise look like an outage. */
+  private void readFailed(Throwable failure) {
+    if (LoadShedding.isCauseOf(failure)) {
+      readWasShed = true;
+      runtime.breaker().responded();
+    }
   }
 
   Decision await() {
@@ -121,7 +132,7 @@ final class QuotaCall {
       TallyringException cause = (TallyringException) Objects.requireNonNull(failed.getCause());
       return undecided(cause, cause.reason() == ErrorReason.ERROR_REASON_DEADLINE);
     }
-    runtime.breaker().decided();
+    runtime.breaker().responded();
     Optional<Instant> reset =
         outcome.resetMillis() == 0
             ? Optional.empty()
@@ -163,7 +174,7 @@ final class QuotaCall {
       throw cause;
     }
     // A flood must not switch off the limiter that is there to stop it.
-    boolean shed = runtime.recorder().shedBatches() != shedBefore;
+    boolean shed = readWasShed || runtime.recorder().shedBatches() != shedBefore;
     boolean open = quota.failsOpen() && !shed;
     String note = open ? "The quota failed open." : "The quota failed closed.";
     if (skipped || (timedOut && !shed && !runtime.breaker().timedOut(this::read))) {

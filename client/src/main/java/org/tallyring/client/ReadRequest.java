@@ -8,6 +8,7 @@ import io.grpc.stub.AbstractStub;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -50,6 +51,33 @@ record ReadRequest<R, A>(
   static <R, A> ReadRequest<R, A> scanning(
       String name, ReadCall.Attempt<R> call, Function<R, A> converter) {
     return new ReadRequest<>(name, null, call, converter, SCAN_ATTEMPT_TIMEOUT);
+  }
+
+  /** Returns the same request, which also reports the failure of each attempt. */
+  ReadRequest<R, A> reportingFailures(Consumer<Throwable> listener) {
+    ReadCall.Attempt<R> reporting =
+        (channel, timeout, observer) ->
+            call.start(
+                channel,
+                timeout,
+                new StreamObserver<>() {
+                  @Override
+                  public void onNext(R response) {
+                    observer.onNext(response);
+                  }
+
+                  @Override
+                  public void onError(Throwable failure) {
+                    listener.accept(failure);
+                    observer.onError(failure);
+                  }
+
+                  @Override
+                  public void onCompleted() {
+                    observer.onCompleted();
+                  }
+                });
+    return new ReadRequest<>(name, key, reporting, converter, attemptLimit);
   }
 
   /** A unary method of a gRPC stub. */

@@ -258,6 +258,44 @@ final class QuotaCallTest {
   }
 
   @Test
+  void aShedProbeEndsAnOutage() {
+    connect();
+    cluster.shedsReads = true;
+    for (int i = 0; i < 3; i++) {
+      client.decide("clicks", "a", HASTY);
+    }
+    awaitShedRead();
+
+    assertThat(acquire("clicks", "b", PATIENT.failOpen()).failure()).isEmpty();
+  }
+
+  @Test
+  void aShedReadOfAQuotaDoesNotFailOpen() throws Exception {
+    connect();
+    cluster.shedsReads = true;
+    Increment read = Increment.builder("clicks", "a").delta(0).build();
+    FutureTask<Decision> call = new FutureTask<>(() -> client.decide(read, PATIENT.failOpen()));
+    Thread caller = new Thread(call);
+    caller.start();
+    awaitShedRead();
+
+    caller.interrupt();
+
+    assertThat(call.get().allowed()).isFalse();
+  }
+
+  /** Waits for a retry, because only that shows that the client has seen a rejection. */
+  private void awaitShedRead() {
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              loop.advance(Duration.ofMillis(50));
+              return cluster.shedReads.get() > 1;
+            });
+  }
+
+  @Test
   void shedReadsAreRetriedOnlyWithinABudget() {
     connect();
     cluster.shedsReads = true;

@@ -54,7 +54,7 @@ import org.tallyring.topology.range.RangeTable;
  * call them with the transport's lock held.
  */
 public final class FakeCluster implements AutoCloseable {
-  /** Whether counts are rejected because of their namespace's load. */
+  /** Whether reads of counts and quotas are rejected because of their namespace's load. */
   public volatile boolean shedsReads;
 
   public final AtomicInteger shedReads = new AtomicInteger();

@@ -23,6 +23,8 @@ import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -109,6 +111,17 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
     }
     reply.onNext(response.build());
     reply.onCompleted();
+  }
+
+  /** The client sends only the reads of quotas this way. */
+  @Override
+  public void record(RecordRequest request, StreamObserver<RecordResponse> reply) {
+    if (cluster.shedsReads) {
+      cluster.shedReads.incrementAndGet();
+      reply.onError(Errors.fromProto(SHED));
+    } else {
+      super.record(request, reply);
+    }
   }
 
   @Override
