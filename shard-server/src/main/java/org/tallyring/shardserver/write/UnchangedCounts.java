@@ -3,10 +3,12 @@ package org.tallyring.shardserver.write;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Multimaps;
 import com.google.protobuf.ByteString;
 import com.google.rpc.Status;
 import io.grpc.Status.Code;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.read.CountsReader;
@@ -30,6 +33,9 @@ import org.tallyring.topology.name.KeyRules;
  * request's writes.
  */
 record UnchangedCounts(CountsReader reader, ShardMeters meters) {
+
+  /** Each read is a call to a peer, and admission control sees the whole request as one call. */
+  private static final int MAX_CONCURRENT_READS = 64;
 
   private record QuotaRead(String metric, Quota quota) {}
 
@@ -56,10 +62,6 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
     return done;
   }
 
-  /**
-   * The reads are concurrent, because each key can have its own quota. Their results are added in
-   * turn.
-   */
   private CompletableFuture<Void> addQuotas(RecordCall call) {
     ListMultimap<QuotaRead, Integer> reads = ArrayListMultimap.create();
     for (int index : call.conversion().empty()) {
@@ -70,10 +72,28 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
             index);
       }
     }
+    CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    for (var group : Iterables.partition(Multimaps.asMap(reads).entrySet(), MAX_CONCURRENT_READS)) {
+      done = done.thenCompose(previous -> readQuotas(call, group));
+    }
+    return done;
+  }
+
+  /**
+   * The reads are concurrent, because each key can have its own quota. Their results are added in
+   * turn.
+   */
+  private CompletableFuture<Void> readQuotas(
+      RecordCall call, List<Map.Entry<QuotaRead, List<Integer>>> reads) {
     NamespaceDefinition namespace = call.conversion().namespace();
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-    for (QuotaRead read : reads.keySet()) {
-      List<Integer> indexes = reads.get(read);
+    for (var entry : reads) {
+      QuotaRead read = entry.getKey();
+      List<Integer> indexes = entry.getValue();
+      if (call.sender().hasLeft()) {
+        call.outcomes().leaveOut(indexes, BatchResponses.senderLeft().getError());
+        continue;
+      }
       List<ByteString> keys =
           indexes.stream().map(index -> call.request().getIncrements(index).getKey()).toList();
       var states = reader.quotas(namespace, read.metric, read.quota, keys);
