@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.proto.recording.QuotaResults.NEVER;
 
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -252,6 +253,44 @@ class RateLimiterTest {
       record("other", 1);
     }
     assertThat(days).isEqualTo(lifetimeDays);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void neitherTheTtlNorARestoreRefillsAQuotaBetweenDates(int ranges) {
+    define("1m");
+    LocalDate today = LocalDate.ofEpochDay(now / DAY);
+    LocalDate end = today.plusDays(45);
+    Quota quota =
+        Quota.newBuilder()
+            .setMaximum(3)
+            .setStartDate(today.minusDays(10).toString())
+            .setEndDate(end.toString())
+            .build();
+    assertThat(passes(3, quota)).isTrue();
+    cluster = cluster.restored(ranges, definition, now);
+
+    // Only other keys are active until the last day.
+    while (now / DAY < end.toEpochDay() - 1) {
+      passADay(ranges);
+    }
+
+    RowCount lastDay = acquire(1, quota);
+    assertThat(lastDay.getCount()).isEqualTo(3);
+    assertThat(now + lastDay.getRetryAfterMillis()).isEqualTo(end.toEpochDay() * DAY);
+    passADay(ranges);
+    passADay(ranges);
+    assertThat(cluster.holds(KEY)).isFalse();
+    cluster.assertOwnersEqualReplicas();
+  }
+
+  private void passADay(int ranges) {
+    now += DAY;
+    for (int range = 0; range < ranges; range++) {
+      cluster.record(
+          range, Batches.batch().acceptedAt(now).row("calls", "other", 1, now).accepted());
+      cluster.owner(range).step();
+    }
   }
 
   @ParameterizedTest
