@@ -87,13 +87,14 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
       RecordCall call, List<Map.Entry<QuotaRead, List<Integer>>> reads) {
     NamespaceDefinition namespace = call.conversion().namespace();
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    if (call.sender().hasLeft()) {
+      Status cause = BatchResponses.senderLeft().getError();
+      reads.forEach(read -> call.outcomes().leaveOut(read.getValue(), cause));
+      return done;
+    }
     for (var entry : reads) {
       QuotaRead read = entry.getKey();
       List<Integer> indexes = entry.getValue();
-      if (call.sender().hasLeft()) {
-        call.outcomes().leaveOut(indexes, BatchResponses.senderLeft().getError());
-        continue;
-      }
       List<ByteString> keys =
           indexes.stream().map(index -> call.request().getIncrements(index).getKey()).toList();
       var states = reader.quotas(namespace, read.metric, read.quota, keys);
