@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,15 +42,7 @@ final class ReusedEventIdsTest {
   })
   void anImportThatFollowsAnUndoAndADeletionIsRecovered(
       boolean undoesFirst, String source, boolean archivesFirstImport) throws IOException {
-    Files.writeString(directory.resolve("log.csv"), "page,id,at\na,x,2024-01-01\nb,y,2024-01-01\n");
-    shop.run(IMPORT + "web");
-    shop.export("lake");
-    if (!archivesFirstImport) {
-      for (Path file : shop.files("lake", ".parquet")) {
-        Files.delete(file);
-      }
-    }
-    shop.run("backup --to ~/backup");
+    importAndBackUp(archivesFirstImport);
     String undo = IMPORT + "web --undo --yes";
     String delete = "key delete --namespace shop --yes a";
     (undoesFirst ? List.of(undo, delete) : List.of(delete, undo)).forEach(shop::run);
@@ -59,6 +52,25 @@ final class ReusedEventIdsTest {
 
     assertThat(counts("clicks")).containsExactly(1L, 1L);
     assertThat(shop.run(IMPORT + source).out()).startsWith("recorded 0,");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"web, false", "other, true"})
+  void anImportThatFollowsTheUndoOfExpiredKeysIsRecovered(
+      String source, boolean archivesFirstImport) throws IOException {
+    shop.run("namespace set shop --key-ttl 1d");
+    importAndBackUp(archivesFirstImport);
+    shop.record(
+        "shop",
+        IntStream.range(0, 50).mapToObj(i -> ArchivedShop.click("new" + i).build()).toList());
+    assertThat(counts("clicks")).containsExactly(0L, 0L);
+    shop.run(IMPORT + "web --undo --yes");
+    assertThat(shop.run(IMPORT + source).out()).startsWith("recorded 2,");
+    assertThat(counts("clicks")).containsExactly(1L, 1L);
+
+    loseAndRecover();
+
+    assertThat(counts("clicks")).containsExactly(1L, 1L);
   }
 
   @Test
@@ -80,6 +92,18 @@ final class ReusedEventIdsTest {
     loseAndRecover();
 
     assertThat(counts("best")).containsExactly(7L, 0L);
+  }
+
+  private void importAndBackUp(boolean archivesImport) throws IOException {
+    Files.writeString(directory.resolve("log.csv"), "page,id,at\na,x,2024-01-01\nb,y,2024-01-01\n");
+    shop.run(IMPORT + "web");
+    shop.export("lake");
+    if (!archivesImport) {
+      for (Path file : shop.files("lake", ".parquet")) {
+        Files.delete(file);
+      }
+    }
+    shop.run("backup --to ~/backup");
   }
 
   private void loseAndRecover() {

@@ -6,7 +6,7 @@ import org.tallyring.proto.internal.v1.ArchivedChange;
 import org.tallyring.proto.v1.SourceOrigin;
 
 /**
- * Finds the event ids of deleted keys that a backup has, and that an undo may have released since.
+ * Finds the event ids that a backup has, and that an undo may have released since.
  *
  * <p>A recovery cannot repeat the undo of a deleted key's rows, so its target would drop a later
  * event with such an id as a duplicate.
@@ -28,23 +28,28 @@ final class ReleasedIds {
             .collect(Collectors.toSet());
   }
 
-  /** No row after this position is {@linkplain #isNamedBy evidence}. */
-  long lastPosition() {
-    return undoneSources.isEmpty() ? ReplayedPositions.NOTHING : deletions.lastPosition();
+  /** Whether there are none, so that no file has to be read for them. */
+  boolean isEmpty() {
+    return undoneSources.isEmpty();
   }
 
   /** Whether a row is evidence that its id is one of them. */
   boolean isNamedBy(ArchivedRow row) {
-    return row.position() <= lastPosition()
-        && (row.isUndo() || selection.isRestored(row))
-        && deletions.isDeleted(row);
+    return row.isUndo()
+        ? !isEmpty() && deletions.isDeleted(row)
+        : isOfUndoneSource(row) && selection.isRestored(row);
   }
 
   /**
-   * Whether a row's id can be one of them without such evidence. An undo that follows a deletion
-   * has no rows, and the archive may lack the original ones.
+   * Whether a row's id can be one of them without such evidence. An undo has no rows for keys that
+   * were deleted or had expired, and the archive may lack the original rows.
    */
   boolean mayInclude(ArchivedRow row) {
-    return undoneSources.contains(row.origin().getSource()) && deletions.isEverDeleted(row);
+    return isOfUndoneSource(row)
+        && (selection.definition().hasKeyTtlMillis() || deletions.isEverDeleted(row));
+  }
+
+  private boolean isOfUndoneSource(ArchivedRow row) {
+    return undoneSources.contains(row.origin().getSource());
   }
 }

@@ -104,7 +104,7 @@ final class ReplayedIds {
             Funnels.unencodedCharsFunnel(),
             rows,
             Math.max(FALSE_POSITIVE_RATE, Math.pow(0.5, Math.log(2) * MAX_FILTER_BITS / rows)));
-    long upTo = Math.max(counted, released.lastPosition());
+    long upTo = released.isEmpty() ? counted : Long.MAX_VALUE;
     for (ArchiveHistory.DataFile file : Iterables.filter(files, each -> each.start() <= upTo)) {
       try {
         archive.readRows(
