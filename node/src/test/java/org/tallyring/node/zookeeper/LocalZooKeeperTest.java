@@ -3,9 +3,8 @@ package org.tallyring.node.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -37,7 +36,8 @@ final class LocalZooKeeperTest {
   @Test
   void reportsThatItCannotWriteItsLog(@TempDir Path data) throws Exception {
     try (LocalZooKeeper server = start(data)) {
-      MoreFiles.deleteRecursively(data.resolve("version-2"), RecursiveDeleteOption.ALLOW_INSECURE);
+      // A deleted directory would not do, because a purge of old files creates it again.
+      Files.createDirectory(data.resolve("version-2/log.1"));
 
       // A new session is the first transaction.
       ZooKeeper client = connect(server);
