@@ -10,8 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
@@ -26,8 +27,10 @@ final class QuotaReadsTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
 
-  @Test
-  void aRequestHasFewReadsInFlightAtAPeer() throws ExecutionException, InterruptedException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRequestHasFewReadsInFlightAndStartsNoneAfterItsCallerHasLeft(boolean leaves)
+      throws ExecutionException, InterruptedException {
     ShardCluster cluster = new ShardCluster(grpc);
     var counters = CounterServiceGrpc.newFutureStub(cluster.channel(FIRST));
     Increment click = Increment.newBuilder().setKey(key(2)).setMetric("clicks").build();
@@ -48,17 +51,23 @@ final class QuotaReadsTest {
     var unused = cluster.range(SECOND, 2).read(engine -> held.complete(true) && release.join());
     held.join();
 
-    Future<RecordResponse> response = counters.record(request.build());
+    Future<RecordResponse> first = counters.record(request.build());
     try {
-      await().until(() -> reads(cluster) >= 64 || response.isDone());
+      await().until(() -> reads(cluster) >= 64 || first.isDone());
       assertThat(reads(cluster)).isEqualTo(64);
+      if (leaves) {
+        first.cancel(true);
+      }
     } finally {
       release.complete(true);
     }
 
+    // The reads of another request queue behind those of the first.
+    Future<RecordResponse> response = leaves ? counters.record(request.build()) : first;
     assertThat(response.get().getCountsList())
         .map(RowCount::getRemaining)
         .isEqualTo(LongStream.range(0, QUOTAS).boxed().toList());
+    assertThat(reads(cluster)).isEqualTo(leaves ? 64 + QUOTAS : QUOTAS);
   }
 
   private static long reads(ShardCluster cluster) {
