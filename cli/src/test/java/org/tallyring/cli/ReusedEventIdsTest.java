@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.WindowSelector;
@@ -23,6 +24,7 @@ final class ReusedEventIdsTest {
 
   private static final String IMPORT =
       "replay ~/log.csv --key page --event-id id --time at --metric clicks --namespace shop --source ";
+  private static final String RECOVER = "replay ~/lake --namespace shop";
 
   @TempDir private Path directory;
   @AutoClose private ArchivedShop shop;
@@ -37,7 +39,7 @@ final class ReusedEventIdsTest {
   @CsvSource({
     "true,  web,   true",
     "true,  other, false",
-    "false, web,   false",
+    "false, web,   true",
     "false, other, true"
   })
   void anImportThatFollowsAnUndoAndADeletionIsRecovered(
@@ -55,11 +57,10 @@ final class ReusedEventIdsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"web, false", "other, true"})
-  void anImportThatFollowsTheUndoOfExpiredKeysIsRecovered(
-      String source, boolean archivesFirstImport) throws IOException {
+  @ValueSource(strings = {"web", "other"})
+  void anImportThatFollowsTheUndoOfExpiredKeysIsRecovered(String source) throws IOException {
     shop.run("namespace set shop --key-ttl 1d");
-    importAndBackUp(archivesFirstImport);
+    importAndBackUp(/* archivesImport= */ true);
     shop.record(
         "shop",
         IntStream.range(0, 50).mapToObj(i -> ArchivedShop.click("new" + i).build()).toList());
@@ -70,6 +71,37 @@ final class ReusedEventIdsTest {
 
     loseAndRecover();
 
+    assertThat(counts("clicks")).containsExactly(1L, 1L);
+  }
+
+  @Test
+  void aRecoveryNamesTheEventThatItDropsIfTheArchiveLacksTheFirstImport() throws IOException {
+    importAndBackUp(/* archivesImport= */ false);
+    shop.run("key delete --namespace shop --yes a");
+    shop.run(IMPORT + "web --undo --yes");
+    shop.run(IMPORT + "other");
+    lose();
+
+    Shell.Outcome recovery = shop.attempt(RECOVER);
+
+    assertThat(recovery.exitCode()).isEqualTo(3);
+    assertThat(recovery.out()).contains("duplicate 0, rejected 1");
+    assertThat(recovery.err()).contains("key a already has the event id x");
+    assertThat(counts("clicks")).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void theNewIdsOfAnUndoneSourceStillDeduplicateAfterARecovery() throws IOException {
+    shop.run("namespace set shop --key-ttl 90d");
+    importAndBackUp(/* archivesImport= */ true);
+    shop.run("key delete --namespace shop --yes a");
+    shop.run(IMPORT + "web --undo --yes");
+    Files.writeString(directory.resolve("log.csv"), "page,id,at\na,v,2024-01-01\nb,w,2024-01-01\n");
+    shop.run(IMPORT + "web");
+
+    loseAndRecover();
+
+    assertThat(shop.run(IMPORT + "other").out()).startsWith("recorded 0, duplicate 2");
     assertThat(counts("clicks")).containsExactly(1L, 1L);
   }
 
@@ -107,10 +139,14 @@ final class ReusedEventIdsTest {
   }
 
   private void loseAndRecover() {
+    lose();
+    shop.run(RECOVER);
+  }
+
+  private void lose() {
     shop.export("lake");
     shop.delete();
     shop.run("restore ~/backup --namespace shop");
-    shop.run("replay ~/lake --namespace shop");
   }
 
   private List<Long> counts(String metric) {

@@ -232,6 +232,7 @@ public final class ArchiveReplay {
     long total = files.stream().mapToLong(ArchiveHistory.DataFile::rows).sum();
     long start = files.isEmpty() ? end : files.get(0).start();
     Predicate<ArchivedRow> isUnsent = row -> !period.contains(row) || deletions.isDeleted(row);
+    ReleasedIds released = new ReleasedIds(work.selection, deletions);
     ReplayedIds ids =
         new ReplayedIds(
             archive,
@@ -239,8 +240,8 @@ public final class ArchiveReplay {
             Namespaces.eventIdHorizonMillis(prepared),
             work.positions.highest(),
             row -> row.position() < start || isUnsent.test(row) || !work.outdated.isEmpty(),
-            new ReleasedIds(work.selection, deletions));
-    try (EventSink sink = sink(cluster, work, prepared, part)) {
+            released);
+    try (EventSink sink = sink(cluster, work, prepared, part, released)) {
       Set<String> refilled =
           work.selection instanceof Recount ? prepared.getDeletedMetricsMap().keySet() : Set.of();
       EventSender sender =
@@ -266,7 +267,11 @@ public final class ArchiveReplay {
   }
 
   private EventSink sink(
-      ArchiveCalls cluster, Work work, NamespaceDefinition prepared, String part) {
+      ArchiveCalls cluster,
+      Work work,
+      NamespaceDefinition prepared,
+      String part,
+      ReleasedIds released) {
     if (work.selection instanceof Recount) {
       return new RecountSink(target, prepared.getUid(), work.source, part, rejections);
     }
@@ -279,7 +284,8 @@ public final class ArchiveReplay {
             .setPart(part)
             .setNamespaceUid(work.targetUid)
             .build(),
-        work.positions.of(part));
+        work.positions.of(part),
+        released.isEmpty() ? null : rejections);
   }
 
   private void send(

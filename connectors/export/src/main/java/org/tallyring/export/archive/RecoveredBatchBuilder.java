@@ -124,7 +124,7 @@ final class RecoveredBatchBuilder {
     return events;
   }
 
-  private int rows() {
+  int rows() {
     return batch.getKeyLengthsCount();
   }
 

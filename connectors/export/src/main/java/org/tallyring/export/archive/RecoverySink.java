@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.files.Rejections;
 import org.tallyring.proto.internal.v1.ArchiveCommit;
 import org.tallyring.proto.internal.v1.ArchivedChange;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -43,6 +44,7 @@ final class RecoverySink implements EventSink {
   private final ArchiveCommit archived;
   private final SourcePart part;
   private final ReplayedPositions replayed;
+  private final @Nullable Rejections knownIds;
   private final KeyHash hash;
   private final RangeTable table;
   private final List<Range> ranges;
@@ -61,18 +63,22 @@ final class RecoverySink implements EventSink {
    * Continues a part.
    *
    * @param replayed the positions of that part
+   * @param knownIds takes the events whose ids the target has; null unless an undo may have
+   *     {@linkplain ReleasedIds released} them
    */
   RecoverySink(
       ArchiveCalls cluster,
       NamespaceDefinition target,
       ArchiveCommit archived,
       SourcePart part,
-      ReplayedPositions replayed) {
+      ReplayedPositions replayed,
+      @Nullable Rejections knownIds) {
     this.cluster = cluster;
     this.target = target;
     this.archived = archived;
     this.part = part;
     this.replayed = replayed;
+    this.knownIds = knownIds;
     hash = new KeyHash(target.getName());
     table = new RangeTable(cluster.topology().getRangeCount());
     ranges = IntStream.range(0, table.rangeCount()).mapToObj(Range::new).toList();
@@ -93,6 +99,9 @@ final class RecoverySink implements EventSink {
       return;
     }
     RecoveredBatchBuilder batch = range.batchFor(first);
+    if (knownIds != null && withId) {
+      range.openWithIds.put(batch.rows(), first);
+    }
     for (int i = 0; i < event.size(); i++) {
       ArchivedRow row = event.get(i).row();
       batch.addRow(event.get(i), position, withId || row.isUndo(), /* isJoined= */ i > 0);
@@ -160,6 +169,17 @@ final class RecoverySink implements EventSink {
     return duplicates;
   }
 
+  private void noteDuplicate(@Nullable ArchivedRow withId) {
+    if (knownIds == null || withId == null) {
+      duplicates++;
+    } else {
+      knownIds.add(
+          "position " + withId.position(),
+          "key %s already has the event id %s, which an undo may have released after the backup. Unless a producer has resent this event since the restore, record it again without its id"
+              .formatted(withId.key(), withId.eventId()));
+    }
+  }
+
   /** The batches of one range of the target. */
   private final class Range {
 
@@ -170,6 +190,11 @@ final class RecoverySink implements EventSink {
 
     /** The first row of each event in flight. */
     private BitSet events = new BitSet();
+
+    /** By index, the rows whose ids must be new: those of the open batch, and those in flight. */
+    private Map<Integer, ArchivedRow> openWithIds = new HashMap<>();
+
+    private Map<Integer, ArchivedRow> sentWithIds = Map.of();
 
     private long sequence;
     private long latestDay = Long.MIN_VALUE;
@@ -237,6 +262,8 @@ final class RecoverySink implements EventSink {
                   .setBatch(batch)
                   .build());
       events = open.events();
+      sentWithIds = openWithIds;
+      openWithIds = new HashMap<>();
       open = null;
       lastEntry = null;
     }
@@ -246,9 +273,10 @@ final class RecoverySink implements EventSink {
         return;
       }
       try {
-        long known = inFlight.get().getDuplicateRowsList().stream().filter(events::get).count();
-        duplicates += known;
-        applied += events.cardinality() - known;
+        List<Integer> known =
+            inFlight.get().getDuplicateRowsList().stream().filter(events::get).toList();
+        known.forEach(index -> noteDuplicate(sentWithIds.get(index)));
+        applied += events.cardinality() - known.size();
         inFlight = null;
       } catch (ConnectorException e) {
         throw ConnectorException.failed(

@@ -8,8 +8,9 @@ import org.tallyring.proto.v1.SourceOrigin;
 /**
  * Finds the event ids that a backup has, and that an undo may have released since.
  *
- * <p>A recovery cannot repeat the undo of a deleted key's rows, so its target would drop a later
- * event with such an id as a duplicate.
+ * <p>A recovery cannot repeat the undo of a deleted or expired key's rows, so its target would drop
+ * a later event with such an id as a duplicate. The evidence is in archived rows; {@link
+ * RecoverySink} reports the events for which those are missing.
  */
 final class ReleasedIds {
 
@@ -28,28 +29,15 @@ final class ReleasedIds {
             .collect(Collectors.toSet());
   }
 
-  /** Whether there are none, so that no file has to be read for them. */
+  /** Whether there are none, because nothing was undone. */
   boolean isEmpty() {
     return undoneSources.isEmpty();
   }
 
   /** Whether a row is evidence that its id is one of them. */
-  boolean isNamedBy(ArchivedRow row) {
+  boolean areNamedBy(ArchivedRow row) {
     return row.isUndo()
         ? !isEmpty() && deletions.isDeleted(row)
-        : isOfUndoneSource(row) && selection.isRestored(row);
-  }
-
-  /**
-   * Whether a row's id can be one of them without such evidence. An undo has no rows for keys that
-   * were deleted or had expired, and the archive may lack the original rows.
-   */
-  boolean mayInclude(ArchivedRow row) {
-    return isOfUndoneSource(row)
-        && (selection.definition().hasKeyTtlMillis() || deletions.isEverDeleted(row));
-  }
-
-  private boolean isOfUndoneSource(ArchivedRow row) {
-    return undoneSources.contains(row.origin().getSource());
+        : undoneSources.contains(row.origin().getSource()) && selection.isRestored(row);
   }
 }

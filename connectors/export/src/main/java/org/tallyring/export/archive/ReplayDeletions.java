@@ -74,11 +74,6 @@ final class ReplayDeletions {
     return isDeletedAfter(row.position(), row);
   }
 
-  /** Whether a row's key was deleted from its metric, before or after the row. */
-  boolean isEverDeleted(ArchivedRow row) {
-    return isDeletedAfter(ReplayedPositions.NOTHING, row);
-  }
-
   private boolean isDeletedAfter(long position, ArchivedRow row) {
     return Iterables.any(
         Iterables.concat(

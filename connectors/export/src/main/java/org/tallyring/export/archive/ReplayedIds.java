@@ -68,7 +68,7 @@ final class ReplayedIds {
       return false;
     }
     used = used == null ? load() : used;
-    boolean isFirst = used.put(identity(row)) && !released.mayInclude(row);
+    boolean isFirst = used.put(identity(row));
     // The target of a recount keeps the id of an undone event.
     if (row.isUndo()) {
       return false;
@@ -112,7 +112,7 @@ final class ReplayedIds {
             row -> {
               if (!row.eventId().isEmpty()
                   && ((row.position() <= counted && wasReplayed.test(row))
-                      || released.isNamedBy(row))) {
+                      || released.areNamedBy(row))) {
                 filter.put(identity(row));
               }
             });
