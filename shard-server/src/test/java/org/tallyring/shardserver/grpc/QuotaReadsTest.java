@@ -1,14 +1,18 @@
 package org.tallyring.shardserver.grpc;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
+import io.grpc.Deadline;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,23 +55,35 @@ final class QuotaReadsTest {
     var unused = cluster.range(SECOND, 2).read(engine -> held.complete(true) && release.join());
     held.join();
 
-    Future<RecordResponse> first = counters.record(request.build());
+    // An aggregator in the same process calls it this way, without a context that gRPC cancels.
+    AtomicBoolean left = new AtomicBoolean();
+    Future<RecordResponse> response =
+        requireNonNull(
+                cluster.services(FIRST).directMethods().find(CounterServiceGrpc.getRecordMethod()))
+            .start(
+                request.setOutcomesByRow(true).build(),
+                Deadline.after(1, TimeUnit.MINUTES),
+                left::get);
     try {
-      await().until(() -> reads(cluster) >= 64 || first.isDone());
+      await().until(() -> reads(cluster) >= 64 || response.isDone());
       assertThat(reads(cluster)).isEqualTo(64);
-      if (leaves) {
-        first.cancel(true);
-      }
+      left.set(leaves);
     } finally {
       release.complete(true);
     }
 
-    // The reads of another request queue behind those of the first.
-    Future<RecordResponse> response = leaves ? counters.record(request.build()) : first;
+    int read = leaves ? 64 : QUOTAS;
+    assertThat(response.get().getLeftOut()).isEqualTo(QUOTAS - read);
     assertThat(response.get().getCountsList())
-        .map(RowCount::getRemaining)
-        .isEqualTo(LongStream.range(0, QUOTAS).boxed().toList());
-    assertThat(reads(cluster)).isEqualTo(leaves ? 64 + QUOTAS : QUOTAS);
+        .filteredOn(RowCount::hasCount)
+        .hasSize(read)
+        .allSatisfy(state -> assertThat(state.getCount()).isEqualTo(1));
+    assertThat(reads(cluster)).isEqualTo(read);
+    if (!leaves) {
+      assertThat(response.get().getCountsList())
+          .map(RowCount::getRemaining)
+          .isEqualTo(LongStream.range(0, QUOTAS).boxed().toList());
+    }
   }
 
   private static long reads(ShardCluster cluster) {
