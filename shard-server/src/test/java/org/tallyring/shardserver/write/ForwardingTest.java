@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.write;
 
+import static io.grpc.ConnectivityState.IDLE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Server;
@@ -94,6 +96,8 @@ final class ForwardingTest {
         // Another call to the shard replaces the channel, because this one cannot connect.
         peers.isRunning("shard-1", "127.0.0.1:" + port);
       }
+      // gRPC fails a call before it publishes the state for which the channel is replaced.
+      await().until(() -> peers.channel("127.0.0.1:" + port).getState(false) == IDLE);
       Server shard = serve(port);
       try {
         assertThat(send(forwarding, port).getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);
