@@ -348,8 +348,9 @@ final class ArchiveReplayTest {
         .containsExactly(125L);
   }
 
-  @Test
-  void recoveredKeysExpireAsTheyOnceDid() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void recoveredKeysExpireAsTheyOnceDid(boolean deletesB) throws IOException {
     shop.close();
     shop = new ArchivedShop(directory, 1, StorageFormat.LATEST);
     shop.create("shop");
@@ -361,13 +362,16 @@ final class ArchiveReplayTest {
       Increment.Builder click = ArchivedShop.click(hit.substring(0, 1));
       shop.record("shop", List.of(click.setEventTimeMillis(time.toEpochMilli()).build()));
     }
+    if (deletesB) {
+      shop.run("key delete --namespace shop --yes b");
+    }
     shop.export("lake");
-    assertThat(total("shop")).isEqualTo(3);
+    assertThat(total("shop")).isEqualTo(deletesB ? 2 : 3);
     deleteAndRestore();
 
     shop.run(RECOVER);
 
-    assertThat(total("shop")).isEqualTo(3);
+    assertThat(total("shop")).isEqualTo(deletesB ? 2 : 3);
   }
 
   private static RecordBatch.Builder recoveredPosition() {

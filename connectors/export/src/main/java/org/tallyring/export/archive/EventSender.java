@@ -110,7 +110,7 @@ final class EventSender {
 
   /** Passes over a row whose key was deleted later. */
   void skip(ArchivedRow row) {
-    if (!row.origin().getSource().isEmpty()) {
+    if (sink.hasEffects(row)) {
       sendBefore(row);
       if (row.position() >= lastRow) {
         sendHeld();

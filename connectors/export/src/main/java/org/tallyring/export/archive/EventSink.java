@@ -12,6 +12,11 @@ interface EventSink extends AutoCloseable {
   /** Sends the amounts of one event. Positions must increase. */
   void send(List<Amount> event, long position, boolean withId);
 
+  /** Whether a row whose key was deleted later has other effects, which {@link #skip} repeats. */
+  default boolean hasEffects(ArchivedRow deleted) {
+    return !deleted.origin().getSource().isEmpty();
+  }
+
   /** Passes over a row whose key was deleted later. */
   default void skip(ArchivedRow deleted) {}
 

@@ -133,7 +133,12 @@ final class RecoveredBatchBuilder {
     return bytes;
   }
 
-  ByteString build(String namespace, int rangeId, long sequence) {
+  /**
+   * Encodes the batch.
+   *
+   * @param emptyMillis the time to which it advances the watermark if it has no rows
+   */
+  ByteString build(String namespace, int rangeId, long sequence, long emptyMillis) {
     // These columns make a range take slower paths.
     if (ids.size() == 0) {
       batch.clearEventIdLengths();
@@ -148,8 +153,7 @@ final class RecoveredBatchBuilder {
         .setNamespace(namespace)
         .setRangeId(rangeId)
         .setSequence(sequence)
-        // The time of a batch without rows must not advance the watermark.
-        .setBaseTimeMillis(rows() == 0 ? Long.MIN_VALUE : 0)
+        .setBaseTimeMillis(rows() == 0 ? emptyMillis : 0)
         .setKeys(ByteString.copyFrom(keys.toByteArray()))
         .setUsers(ByteString.copyFrom(users.toByteArray()))
         .setEventIds(ByteString.copyFrom(ids.toByteArray()))

@@ -98,7 +98,8 @@ final class RecoverySink implements EventSink {
       duplicates++;
       return;
     }
-    RecoveredBatchBuilder batch = range.batchFor(first);
+    range.reach(first);
+    RecoveredBatchBuilder batch = range.batch();
     if (knownIds != null && withId) {
       range.openWithIds.put(batch.rows(), first);
     }
@@ -110,6 +111,10 @@ final class RecoverySink implements EventSink {
       }
     }
     range.sendIfFull();
+  }
+
+  private static long dayOf(ArchivedRow row) {
+    return Math.floorDiv(row.eventTime().toEpochMilli(), DAY_MILLIS);
   }
 
   private Range rangeOf(ArchivedRow row) {
@@ -128,10 +133,21 @@ final class RecoverySink implements EventSink {
   }
 
   @Override
+  public boolean hasEffects(ArchivedRow deleted) {
+    return EventSink.super.hasEffects(deleted) || rangeOf(deleted).expiresKeys(deleted);
+  }
+
+  @Override
   public void skip(ArchivedRow deleted) {
-    if (!deleted.origin().getSource().isEmpty()) {
-      rangeOf(deleted).add(located(deleted.origin(), deleted.rangeId()), deleted.position());
+    Range range = rangeOf(deleted);
+    if (!range.hasCounted(deleted.metric(), deleted.position()) && range.reach(deleted)) {
+      range.skippedMillis = deleted.eventTime().toEpochMilli();
     }
+    range.add(
+        deleted.origin().getSource().isEmpty()
+            ? SourceOrigin.newBuilder().setMetric(deleted.metric()).build()
+            : located(deleted.origin(), deleted.rangeId()),
+        deleted.position());
   }
 
   @Override
@@ -199,6 +215,9 @@ final class RecoverySink implements EventSink {
     private long sequence;
     private long latestDay = Long.MIN_VALUE;
 
+    /** The time of a skipped row that expires keys after the open batch; otherwise the minimum. */
+    private long skippedMillis = Long.MIN_VALUE;
+
     /** The journal entry with which the open batch must end, if there is one. */
     private @Nullable JournalPosition lastEntry;
 
@@ -211,17 +230,26 @@ final class RecoverySink implements EventSink {
           <= countedByMetric.computeIfAbsent(metric, same -> replayed.inRange(id).highest(metric));
     }
 
-    /** Keys expire after the batch that reaches a new day, so that batch ends where it once did. */
-    RecoveredBatchBuilder batchFor(ArchivedRow row) {
+    boolean expiresKeys(ArchivedRow row) {
+      return target.hasKeyTtlMillis()
+          && dayOf(row) > latestDay
+          && !row.eventTime().isAfter(tomorrow);
+    }
+
+    /**
+     * Moves on to a row, and returns whether it expires keys. They expire after the batch that
+     * reaches a new day, so that batch ends where it once did.
+     */
+    boolean reach(ArchivedRow row) {
       if (lastEntry != null && !lastEntry.equals(row.entry())) {
         send();
       }
-      long day = Math.floorDiv(row.eventTime().toEpochMilli(), DAY_MILLIS);
-      if (target.hasKeyTtlMillis() && day > latestDay && !row.eventTime().isAfter(tomorrow)) {
-        latestDay = day;
+      boolean expires = expiresKeys(row);
+      if (expires) {
+        latestDay = dayOf(row);
         lastEntry = row.entry();
       }
-      return batch();
+      return expires;
     }
 
     void add(SourceOrigin origin, long position) {
@@ -235,7 +263,7 @@ final class RecoverySink implements EventSink {
       }
     }
 
-    private RecoveredBatchBuilder batch() {
+    RecoveredBatchBuilder batch() {
       open = open == null ? new RecoveredBatchBuilder(part) : open;
       return open;
     }
@@ -248,10 +276,19 @@ final class RecoverySink implements EventSink {
     }
 
     void send() {
-      if (open == null) {
-        return;
+      if (open != null) {
+        start(open, Long.MIN_VALUE);
       }
-      ByteString batch = open.build(target.getName(), id, ++sequence);
+      if (skippedMillis != Long.MIN_VALUE) {
+        start(new RecoveredBatchBuilder(part), skippedMillis);
+      }
+      open = null;
+      lastEntry = null;
+      skippedMillis = Long.MIN_VALUE;
+    }
+
+    private void start(RecoveredBatchBuilder rows, long emptyMillis) {
+      ByteString batch = rows.build(target.getName(), id, ++sequence, emptyMillis);
       await();
       inFlight =
           cluster.start(
@@ -261,11 +298,9 @@ final class RecoverySink implements EventSink {
                   .setSessionId(session)
                   .setBatch(batch)
                   .build());
-      events = open.events();
+      events = rows.events();
       sentWithIds = openWithIds;
       openWithIds = new HashMap<>();
-      open = null;
-      lastEntry = null;
     }
 
     void await() {
