@@ -149,6 +149,7 @@ final class DashboardIT {
       assertLast28DaysShow(
           (operator.equals("is") ? "" : "not ") + "(country = 'DE' or country like 'Korea%')");
       assertThat(tab.find("#filters li")).containsText("country " + operator + " DE or Korea");
+      assertThat(tab.find("#add-filter input")).hasCount(0);
     }
   }
 

@@ -35,6 +35,8 @@ form.addEventListener("submit", (event) => {
   const selected = [...values.querySelectorAll(":checked")].map(({ value }) => value);
   if (selected.length > 0) {
     details.open = false;
+    // The toggle event comes after the form has opened again, and would discard a selection among these.
+    values.replaceChildren();
     navigate(link({ where: [...otherFilters(), labelFilter(label.value, selected, operator.value === "is not")] }));
   }
 });
