@@ -194,6 +194,10 @@ final class CheckedFiles {
             return;
           }
           CountedLines counted = positions == null ? null : positions.resumed(file, content.head());
+          if (counted != null && counted.predatesDialects()) {
+            requireUnchangedRules(file, form);
+            return;
+          }
           Dialect dialect = counted == null ? null : counted.dialect();
           FileScanner scanner = new FileScanner(plan, file, content, note -> noteOnce(file, note));
           if (dialect == null) {
@@ -229,6 +233,16 @@ final class CheckedFiles {
               positions.setDialect(file, dialect(file));
             }
           });
+    }
+  }
+
+  /** Quotes, total rows and numbers had other rules before parts recorded their dialect. */
+  private void requireUnchangedRules(InputFile file, FileForm form) {
+    if (form.format().isTable() || plan.columns().hasNumbers()) {
+      throw ConnectorException.failed(
+          "the import of "
+              + file.name()
+              + " began with older rules for quotes, total rows and numbers. Nothing was changed. Resume or undo it with tally 0.9.0");
     }
   }
 
@@ -286,7 +300,6 @@ final class CheckedFiles {
     return new NumberReader(
         plan.columns(),
         marks.getOrDefault(file, Map.of()),
-        dialect(file).isOld(),
         note -> noteOnce(file, file.name() + ": " + note));
   }
 

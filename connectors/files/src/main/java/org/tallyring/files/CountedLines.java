@@ -54,6 +54,7 @@ final class CountedLines {
   record Extended(long line, String counted) implements Difference {}
 
   private final String part;
+  private final boolean predatesDialects;
   private String checksummedPart;
   private @Nullable Dialect dialect;
   private final NavigableSet<Long> stored = new TreeSet<>();
@@ -71,9 +72,13 @@ final class CountedLines {
    */
   CountedLines(String part, Map<String, ? extends Collection<Long>> positions) {
     String continuation = part + CONTINUATION;
+    predatesDialects = positions.containsKey(part);
+    if (predatesDialects) {
+      stored.addAll(positions.get(part));
+    }
     for (Dialect each : Dialect.ALL) {
       Collection<Long> found = positions.get(part + each.suffix());
-      if (found != null && stored.addAll(found) && dialect == null) {
+      if (found != null && stored.addAll(found) && dialect == null && !predatesDialects) {
         dialect = each;
       }
     }
@@ -85,15 +90,17 @@ final class CountedLines {
             .max()
             .orElse(0);
     boolean isContinued = legacyEnd > 0 || positions.containsKey(continuation);
-    checksummedPart =
-        dialect != null && !dialect.isOld()
-            ? part + dialect.suffix()
-            : isContinued ? continuation : part;
+    checksummedPart = dialect != null ? part + dialect.suffix() : isContinued ? continuation : part;
   }
 
   /** The dialect that the file's rows are counted in; null if none is counted. */
   @Nullable Dialect dialect() {
     return dialect;
+  }
+
+  /** Whether it has a part without a dialect. Only an access log still gets one. */
+  boolean predatesDialects() {
+    return predatesDialects;
   }
 
   /** Sets the dialect, unless the file has one. */

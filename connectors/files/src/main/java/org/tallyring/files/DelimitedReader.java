@@ -81,8 +81,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     this.quoted = quoted || dialect.quoting() == Quoting.DOUBLE;
     this.dialect = dialect;
     this.detector = new QuoteDetector(delimiter);
-    this.detectsQuoting =
-        !dialect.isOld() && dialect.quoting() == null && (delimiter == '\t' || !quoted);
+    this.detectsQuoting = dialect.quoting() == null && (delimiter == '\t' || !quoted);
     this.header = header;
     this.quotedRows = new QuotedRows(delimiter);
   }
@@ -264,13 +263,8 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         && detector.classify(line, row, expectedFields) == Evidence.MERGES) {
       warnedOfMerge = true;
       handler.note(
-          "a quoted field joins lines %d to %d, although each looks like a row; if they are rows, %s"
-              .formatted(
-                  line.number(),
-                  line.number() + row.following().size(),
-                  dialect.isOld()
-                      ? "undo this import of an earlier release, and repeat it with --quote none"
-                      : "add --quote none"));
+          "a quoted field joins lines %d to %d, although each looks like a row; if they are rows, add --quote none"
+              .formatted(line.number(), line.number() + row.following().size()));
     }
   }
 
@@ -316,8 +310,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
 
   /** Google Analytics names its total row, which has no key, in a field after the last column. */
   private boolean isTotalWithExtraField(List<String> row) {
-    return !dialect.isOld()
-        && row.size() == expectedFields + 1
+    return row.size() == expectedFields + 1
         && TextNormalizer.isBlank(row.get(0))
         && TotalName.isBasic(row.get(expectedFields));
   }

@@ -9,34 +9,30 @@ import org.jspecify.annotations.Nullable;
  * so that resuming and undoing read the counted lines as the first import did, however the file has
  * grown.
  *
- * @param isOld whether a release before 0.6.0 began the import, whose rules then apply
  * @param quoting null to decide row by row
  * @param startsWithTotal whether the leading rows that are named like a total are skipped
  */
-record Dialect(boolean isOld, @Nullable Quoting quoting, boolean startsWithTotal) {
+record Dialect(@Nullable Quoting quoting, boolean startsWithTotal) {
 
-  static final Dialect OLD = new Dialect(true, null, false);
   static final Dialect DEFAULT = of(null);
 
   /** Every dialect, with the one that takes precedence first. */
   static final ImmutableList<Dialect> ALL =
-      Stream.concat(
-              Stream.of(OLD),
-              Stream.of(DEFAULT, of(Quoting.NONE), of(Quoting.DOUBLE))
-                  .flatMap(each -> Stream.of(each, each.withLeadingTotal())))
+      Stream.of(DEFAULT, of(Quoting.NONE), of(Quoting.DOUBLE))
+          .flatMap(each -> Stream.of(each, each.withLeadingTotal()))
           .collect(ImmutableList.toImmutableList());
 
   static Dialect of(@Nullable Quoting quoting) {
-    return new Dialect(false, quoting, false);
+    return new Dialect(quoting, false);
   }
 
   Dialect withLeadingTotal() {
-    return new Dialect(isOld, quoting, true);
+    return new Dialect(quoting, true);
   }
 
-  /** The end of the part name. That of {@link #DEFAULT} is one that 0.5.0 also resumes. */
+  /** The end of the part name. */
   String suffix() {
     String quotes = quoting == null ? "" : quoting == Quoting.NONE ? "n" : "q";
-    return isOld ? "" : CountedLines.CONTINUATION + quotes + (startsWithTotal ? "t" : "");
+    return CountedLines.CONTINUATION + quotes + (startsWithTotal ? "t" : "");
   }
 }

@@ -92,8 +92,7 @@ record FileScanner(ReplayPlan plan, InputFile file, Content content, Consumer<St
   private @Nullable DecimalMark mark(
       RowCondition condition, Dialect dialect, @Nullable CountedLines counted) throws IOException {
     ReplayPlan probe = plan.with(plan.columns().withOnlyDelta(condition.column()));
-    NumberReader numbers =
-        new NumberReader(probe.columns(), Map.of(), /* isOldImport= */ false, null);
+    NumberReader numbers = new NumberReader(probe.columns(), Map.of(), null);
     try (RowSource rows =
         FileFormatDetector.of(probe, file.name(), content, dialect).opener().open(open())) {
       DecimalMarkDetector detector =

@@ -53,7 +53,7 @@ final class NewScales implements RowHandler {
   NewScales(ReplayPlan plan, Consumer<String> notes) {
     this.plan = plan;
     this.notes = notes;
-    this.numbers = new NumberReader(plan.columns(), Map.of(), /* isOldImport= */ false, null);
+    this.numbers = new NumberReader(plan.columns(), Map.of(), null);
     this.normalizer = new TextNormalizer(plan.exactKeys());
   }
 

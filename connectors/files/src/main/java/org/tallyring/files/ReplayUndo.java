@@ -27,8 +27,8 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 /**
  * Undoes the import of some files. It reads them twice: to verify their rows, then to send them.
  *
- * <p>The file may have grown, or its import was a stream or an earlier release. So the undo tries
- * each way to read numbers, and the fingerprints of the counted rows identify the right one.
+ * <p>The file may have grown, or its import was a stream. So the undo tries each way to read
+ * numbers, and the fingerprints of the counted rows identify the right one.
  */
 public final class ReplayUndo implements AutoCloseable {
 
@@ -40,7 +40,6 @@ public final class ReplayUndo implements AutoCloseable {
 
   private enum Pass {
     DETECTED,
-    LEGACY,
     STREAM,
     POINT,
     COMMA
@@ -77,12 +76,8 @@ public final class ReplayUndo implements AutoCloseable {
   public long check(Function<ReplayPlan, Replay> replays) {
     List<RuntimeException> failures = new ArrayList<>();
     Set<String> mismatched = new HashSet<>();
-    // 0.4.0 gave change events other event ids and times, even without an amount.
-    // Until 0.7.0, each element of a list of labels counted.
     boolean readingsDiffer =
         plan.columns().hasNumbers()
-            || !plan.columns().labels().isEmpty()
-            || plan.columns().changes()
             || plan.columns().rows().where().stream().anyMatch(RowCondition::isNumeric);
     for (Pass reading : readingsDiffer ? EnumSet.allOf(Pass.class) : Set.of(Pass.DETECTED)) {
       SourceUndo undo = withCliErrors(() -> client.undo(source));
@@ -116,7 +111,10 @@ public final class ReplayUndo implements AutoCloseable {
       }
     }
     if (match == null || !match.parts.containsAll(mismatched)) {
-      throw failures.get(0);
+      throw ConnectorException.failed(
+          failures.get(0).getMessage()
+              + ". If a release before 0.9.0 began the import, undo it with tally 0.9.0",
+          failures.get(0));
     }
     return match.increments;
   }
@@ -135,9 +133,7 @@ public final class ReplayUndo implements AutoCloseable {
   private long read(Function<ReplayPlan, Replay> replays, Pass reading, Step step) {
     Replay replay =
         replays.apply(
-            reading == Pass.DETECTED
-                ? plan
-                : plan.with(plan.columns().with(null, reading == Pass.LEGACY)));
+            reading == Pass.DETECTED ? plan : plan.with(plan.columns().withoutDecimalMark()));
     try (ServerConnection connection = target.connection()) {
       if (stored == null) {
         stored = target.positions(connection, source);
@@ -148,7 +144,7 @@ public final class ReplayUndo implements AutoCloseable {
       switch (reading) {
         case POINT -> replay.files().assumeMark(DecimalMark.POINT);
         case COMMA -> replay.files().assumeMark(DecimalMark.COMMA);
-        case DETECTED, LEGACY, STREAM -> {}
+        case DETECTED, STREAM -> {}
       }
       String failure = replay.run(metrics, new Sink(step, new LogPositions(stored))).failure();
       if (failure != null) {

@@ -48,7 +48,7 @@ enum TotalName {
     return Pattern.compile("(?iU)[\\s*(\\[]*(" + form.replace("@", "(" + WORDS + ")") + ")");
   }
 
-  /** Whether a cell has a name that release 0.5.0 knew. The rows of its imports depend on this. */
+  /** Whether a cell is one of the most common names, which need no sum where a time is missing. */
   static boolean isBasic(String cell) {
     return !cell.isEmpty()
         && "TtSsGg ".indexOf(cell.charAt(0)) >= 0

@@ -148,7 +148,6 @@ final class TotalRows implements RowHandler {
     // If the conditions select only totals, the user wants to count them.
     isTotal =
         name != TotalName.NONE
-            && !dialect.isOld()
             && !selected.isEmpty()
             && ((isTotal && name == TotalName.CERTAIN)
                 || all.match(evidence, amounts)
@@ -194,8 +193,8 @@ final class TotalRows implements RowHandler {
   }
 
   /**
-   * Recognizes a first row that is named after its column. Release 0.6.0 took it for data, so it
-   * stays in the sums of a source whose dialect has no leading total.
+   * Recognizes a first row that is named after its column. It is data in a source whose dialect has
+   * no leading total.
    */
   private void readColumnTotal(List<String> header, Positions.Fields cells, int width) {
     for (int i = 0; i < Math.min(width, header.size()); i++) {
@@ -234,7 +233,7 @@ final class TotalRows implements RowHandler {
       return;
     }
     Held held = new Held(row, spans.get(), cell);
-    if (dialect.isOld() || isSuspect) {
+    if (isSuspect) {
       count(held);
     } else if (isTotal || skipsAll || (isLeading && dialect.startsWithTotal()) || lacksKey(row)) {
       skip(held);
@@ -296,14 +295,8 @@ final class TotalRows implements RowHandler {
     if (!warned) {
       warned = true;
       next.note(
-          "line %d may be a total row (%s), but is counted as the key %s; %s"
-              .formatted(
-                  held.row.line(),
-                  held.cell,
-                  held.row.key().strip(),
-                  dialect.isOld()
-                      ? "to skip it, undo this import of an earlier release, and repeat it"
-                      : "--total-rows skip skips such rows"));
+          "line %d may be a total row (%s), but is counted as the key %s; --total-rows skip skips such rows"
+              .formatted(held.row.line(), held.cell, held.row.key().strip()));
     }
     releasedSpan = held.span;
     next.row(held.row);

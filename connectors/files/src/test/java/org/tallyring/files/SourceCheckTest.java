@@ -197,19 +197,28 @@ final class SourceCheckTest {
   }
 
   @Test
-  void aFileWithLegacyPositionsResumesAndGainsAChecksum() throws IOException {
-    byte[] old = (HEADER + rows(0, 2)).getBytes(UTF_8);
+  void aLogWithLegacyPositionsResumesAndGainsAChecksum() throws IOException {
+    columns = columns(null, null);
+    byte[] old = requests(0, 2).getBytes(UTF_8);
     Map<Integer, Long> legacy =
         Map.of(
-            range("key-0"), (long) (HEADER + row(0)).length() << 20,
-            range("key-1"), (long) old.length << 20);
+            range("/0"), (long) requests(0, 1).length() << 20,
+            range("/1"), (long) old.length << 20);
     String part = LogPart.name(old, old.length);
     ranges.put(part, new HashMap<>(legacy));
 
-    assertThat(replay((HEADER + rows(0, 3)).strip())).isEqualTo(1);
-    assertThat(replay(HEADER + rows(0, 40))).isEqualTo(37);
+    assertThat(replay(requests(0, 3).strip())).isEqualTo(1);
+    assertThat(replay(requests(0, 40))).isEqualTo(37);
     assertThat(ranges.get(part)).as("for an undo").isEqualTo(legacy);
-    assertConflict(() -> replay(HEADER + rows(0, 10) + rows(11, 50)), "has changed");
+    assertConflict(() -> replay(requests(0, 10) + requests(11, 50)), "has changed");
+  }
+
+  @Test
+  void aTableWhosePartHasNoDialectIsNotResumed() {
+    byte[] old = (HEADER + row(0)).getBytes(UTF_8);
+    ranges.put(LogPart.name(old, old.length), Map.of(range("key-0"), (long) old.length << 20));
+
+    assertConflict(() -> replay(HEADER + rows(0, 3)), "with tally 0.9.0");
   }
 
   private void assertConflict(ThrowingCallable replay, String message) {

@@ -51,7 +51,7 @@ final class ChangeEvents implements JsonEvents {
     this.columns = columns;
     this.reader = reader;
     detector = new KeyOnlyDetector(columns);
-    times = columns.legacy() ? List.of() : fields(Stream.of(columns.time(), columns.clock()));
+    times = fields(Stream.of(columns.time(), columns.clock()));
     keyAndAmounts = fields(Stream.concat(columns.keys().stream(), columns.numbers().stream()));
     givenId = fields(Stream.of(columns.eventId()));
   }
@@ -110,7 +110,7 @@ final class ChangeEvents implements JsonEvents {
       return;
     }
     requireCountable(line);
-    String violation = columns.legacy() ? null : violation(handler.state(), selectsSnapshots);
+    String violation = violation(handler.state(), selectsSnapshots);
     if (violation != null) {
       handler.rejected(line, violation);
       return;
@@ -119,9 +119,7 @@ final class ChangeEvents implements JsonEvents {
     boolean keepsGivenId =
         event.is("r") && event.columns(event.after()).anyMatch(givenId::contains);
     String identity =
-        columns.legacy() || keepsGivenId || !event.hasPosition()
-            ? null
-            : DERIVED_ID + keyAndAmounts + event.identity();
+        keepsGivenId || !event.hasPosition() ? null : DERIVED_ID + keyAndAmounts + event.identity();
     if (event.is("u") || event.is("d")) {
       emit(line, handler, event.before(), identity, /* retracts= */ true);
     }

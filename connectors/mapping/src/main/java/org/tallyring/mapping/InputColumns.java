@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * @param changes whether the records are Debezium's change events
  * @param decimalMark that of all numbers in strings; null if it is not given
  * @param nulls the words that stand for an empty cell
- * @param legacy whether to compute amounts as release 0.4.0 did, and lists of labels as 0.7.0 did,
- *     which undoing their imports needs
  */
 public record InputColumns(
     List<ColumnRef> keys,
@@ -45,8 +43,7 @@ public record InputColumns(
     AmountColumns amounts,
     boolean changes,
     @Nullable DecimalMark decimalMark,
-    Set<String> nulls,
-    boolean legacy) {
+    Set<String> nulls) {
 
   /** The same columns with other row options. */
   public InputColumns with(RowOptions options) {
@@ -63,8 +60,7 @@ public record InputColumns(
         amounts,
         changes,
         decimalMark,
-        nulls,
-        legacy);
+        nulls);
   }
 
   /** A mapping with the same key and string conditions, whose only other column is its delta. */
@@ -83,15 +79,14 @@ public record InputColumns(
         AmountColumns.NONE,
         changes,
         decimalMark,
-        nulls,
-        legacy);
+        nulls);
   }
 
-  /** The same mapping, read in another way. */
-  public InputColumns with(@Nullable DecimalMark mark, boolean asLegacy) {
+  /** The same mapping without its decimal mark. */
+  public InputColumns withoutDecimalMark() {
     return new InputColumns(
-        keys, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, mark,
-        nulls, asLegacy);
+        keys, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, null,
+        nulls);
   }
 
   /** The same mapping, with the columns as the input spells them. */
@@ -111,8 +106,7 @@ public record InputColumns(
         amounts.spelled(spelling),
         changes,
         decimalMark,
-        nulls,
-        legacy);
+        nulls);
   }
 
   /** A cell, or the empty string if it has one of the {@link #nulls}. */

@@ -77,7 +77,7 @@ public final class ListAmounts {
         deepest.applyAsInt(
             columns.rows().columns().stream().filter(column -> !isLabel(columns, column)));
     int event = Math.max(Math.max(numbers, subject), Math.max(id, condition));
-    severalLabels = event < all && !columns.legacy() ? severalLabels(columns, depth) : null;
+    severalLabels = event < all ? severalLabels(columns, depth) : null;
     eventDepth = severalLabels == null ? all : event;
     if (eventDepth == 0) {
       return;
@@ -86,7 +86,7 @@ public final class ListAmounts {
       List<ColumnRef> read =
           columns.numbersOf(metric).stream().map(columns.numbers()::get).toList();
       int own = read.isEmpty() ? Math.max(target, selection) : deepest.applyAsInt(read.stream());
-      if (own >= eventDepth || (own == numbers && subject == eventDepth) || columns.legacy()) {
+      if (own >= eventDepth || (own == numbers && subject == eventDepth)) {
         // In the second case each key inherits the amount, as the tags of a post do its views.
         perElement.add(metric);
       } else if (own == 0 && target == 0) {

@@ -93,8 +93,7 @@ public final class MappingOptions {
             amounts(),
             !all("changes").isEmpty(),
             decimalMark(),
-            nulls(),
-            /* legacy= */ false);
+            nulls());
     for (String value : all("default")) {
       columns = withDefault(columns, value);
     }

@@ -30,7 +30,6 @@ public final class NumberReader {
   private static final Pattern WORD = Pattern.compile("\\P{Nd}{1,40}");
 
   private final InputColumns columns;
-  private final boolean isBasic;
   private final List<ColumnRef> numbers;
   private final Map<Integer, DecimalMark> detected;
   private final @Nullable Consumer<String> notes;
@@ -41,23 +40,17 @@ public final class NumberReader {
 
   /** Creates a reader for messages, which must not affect each other. */
   NumberReader(InputColumns columns) {
-    this(columns, Map.of(), /* isOldImport= */ false, null);
+    this(columns, Map.of(), null);
   }
 
   /**
    * Creates a reader.
    *
    * @param detected the marks of ambiguous cells, by the index of their column
-   * @param isOldImport whether a release before 0.6.0 began to import the input
    * @param notes receives warnings about a file; null for messages
    */
   public NumberReader(
-      InputColumns columns,
-      Map<Integer, DecimalMark> detected,
-      boolean isOldImport,
-      @Nullable Consumer<String> notes) {
-    // A change must not retract a row that an earlier release rejected, and RM50 may be Base64.
-    this.isBasic = isOldImport || columns.changes();
+      InputColumns columns, Map<Integer, DecimalMark> detected, @Nullable Consumer<String> notes) {
     this.columns = columns;
     this.numbers = columns.numbers();
     this.detected = detected;
@@ -70,7 +63,7 @@ public final class NumberReader {
     return number.mark() == DecimalMark.POINT
         && !number.isFormatted()
         && scale >= Quantity.DIGITS_PER_GROUP
-        && (columns.legacy() || !columns.amounts().isComputed(metric));
+        && !columns.amounts().isComputed(metric);
   }
 
   /** Describes an ambiguous number and its remedy. */
@@ -101,7 +94,6 @@ public final class NumberReader {
    */
   public BigDecimal amount(String metric, int scale, List<String> cells) {
     if (columns.changes()
-        && !columns.legacy()
         && columns.numbersOf(metric).stream().map(cells::get).anyMatch(String::isEmpty)) {
       // As in SQL, a formula with a NULL adds nothing to a sum.
       return BigDecimal.ZERO;
@@ -120,7 +112,8 @@ public final class NumberReader {
 
   /** Parses a cell in the notations of this input; null if it is not a number. */
   public @Nullable Quantity parse(String cell) {
-    return isBasic ? Quantity.parseBasic(cell) : Quantity.parse(cell);
+    // RM50 may be Base64, and a change must not retract a row that was rejected when it came.
+    return columns.changes() ? Quantity.parseBasic(cell) : Quantity.parse(cell);
   }
 
   /** The value of a cell, without validation or notes; 0 if it is not a number. */
@@ -139,10 +132,7 @@ public final class NumberReader {
     if (BASE64.matcher(cell).matches()) {
       return BASE64_ADVICE;
     }
-    if (!columns.changes() && Quantity.parse(cell) != null) {
-      return "; this file keeps the notations of the release that began to import it";
-    }
-    if (!isBasic && SHORT_DURATION.matcher(cell.strip()).matches()) {
+    if (!columns.changes() && SHORT_DURATION.matcher(cell.strip()).matches()) {
       return "; a duration of two parts is ambiguous, so write it as H:MM:SS or M:SS.0";
     }
     if (WORD.matcher(cell.strip()).matches()) {
@@ -172,7 +162,7 @@ public final class NumberReader {
   private BigDecimal read(int index, String cell, String metric, int scale) {
     ColumnRef column = numbers.get(index);
     Quantity number = parse(cell);
-    if (number == null || (columns.legacy() && number.isFormatted())) {
+    if (number == null) {
       String expected =
           " (expected: "
               + (columns.amounts().isComputed(metric) ? "a number" : Decimals.rule(scale));
@@ -201,7 +191,7 @@ public final class NumberReader {
                 + spelled(column, "decimal_mark")
                 + " says)");
       }
-      sawComma |= notes != null && !columns.legacy() && number.mark() == DecimalMark.COMMA;
+      sawComma |= notes != null && number.mark() == DecimalMark.COMMA;
       return number.value();
     }
     DecimalMark mark = given == null ? detected.get(index) : given;

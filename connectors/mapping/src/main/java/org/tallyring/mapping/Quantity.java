@@ -97,8 +97,8 @@ public record Quantity(
     return minus.matches() ? formatted("-" + minus.group(1), null) : null;
   }
 
-  /** Parses only the notations of release 0.5.0, which its imports and change events keep. */
-  public static @Nullable Quantity parseBasic(String cell) {
+  /** As {@link #parse}, without durations, local currencies and a trailing minus. */
+  static @Nullable Quantity parseBasic(String cell) {
     String text = cell.strip();
     if (text.length() > MAX_LENGTH) {
       return null;

@@ -187,21 +187,6 @@ final class ImportedAmountsIT {
   }
 
   @Test
-  void anUndoTakesBackWhatAnEarlierReleaseMiscounted() throws IOException {
-    Files.writeString(
-        file,
-        """
-     {"t":"2026-03-01","k":"a","total":"$5","items":[{"n":1}]}
-     {"t":"2026-03-01","k":"a","total":"0,5","items":[{"n":1},{"n":2}]}
-     """);
-    // These options record the rows that 0.4.0 recorded with those of the undo.
-    replay(0, SOURCE + "--amount m=total+0*items.n --amount n=items.n --where total!=$5");
-    assertThat(count("m", "a")).isEqualTo("1.0");
-    replay(0, SOURCE + "--amount m=total --amount n=items.n --undo --yes");
-    assertThat(count("m", "a")).isEqualTo("0.0");
-  }
-
-  @Test
   void aGrownFileKeepsItsQuotingAndItsTotals() throws IOException {
     writeTsv("Total;3 \"a\";1 b;2 Total;3");
     replay(0, SOURCE + "--amount m=x");
@@ -213,7 +198,7 @@ final class ImportedAmountsIT {
   }
 
   @Test
-  void anImportOfRelease050KeepsItsParsingUntilItIsUndone() throws IOException {
+  void anImportThatBeganWithOlderRulesKeepsItsCountsAndNamesTheReleaseToUse() throws IOException {
     writeTsv("other;1");
     replay(0, "--amount m=x");
     String rows = "a;1;x a;2;\"x a;4;27\" a;RM8;x Total;15;x";
@@ -221,23 +206,20 @@ final class ImportedAmountsIT {
     try (TallyringClient client =
             TallyringClient.builder().servers(cluster.address()).namespace(namespace).build();
         SourceRecorder source = client.source("s")) {
-      recordAsRelease050(source, 2, "a", 1);
-      recordAsRelease050(source, 4, "a", 2);
-      recordAsRelease050(source, 6, "Total", 15);
+      recordWithoutDialect(source, 2, "a", 1);
+      recordWithoutDialect(source, 4, "a", 2);
+      recordWithoutDialect(source, 6, "Total", 15);
       source.flush();
     }
 
     writeTsv(rows + " a;16;x");
-    assertThat(replay(3, SOURCE + "--amount m=x --quote none"))
-        .contains("--quote has no effect", "joins lines 3 to 4", "RM8", "may be a total row");
-    assertThat(count("m", "a")).isEqualTo("19");
-    replay(0, SOURCE + "--amount m=x --undo --yes");
-    replay(0, SOURCE + "--amount m=x");
-    assertThat(List.of(count("m", "a"), count("m", "Total"))).containsExactly("31", "0");
+    assertThat(replay(1, SOURCE + "--amount m=x")).contains("with tally 0.9.0");
+    assertThat(replay(1, SOURCE + "--amount m=x --undo --yes")).contains("with tally 0.9.0");
+    assertThat(List.of(count("m", "a"), count("m", "Total"))).containsExactly("3", "15");
   }
 
-  /** Records the row that ends in a line, with the part name and the position of that release. */
-  private void recordAsRelease050(SourceRecorder source, int line, String key, long delta)
+  /** Records the row that ends in a line, with a part name that has no dialect. */
+  private void recordWithoutDialect(SourceRecorder source, int line, String key, long delta)
       throws IOException {
     List<String> lines = Files.readAllLines(file);
     String start = lines.get(0) + "\n" + lines.get(1) + "\n";
