@@ -57,6 +57,8 @@ import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.GetSeriesResponse;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
+import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
@@ -506,6 +508,13 @@ final class FakeCluster implements AutoCloseable {
         idOffset = idEnd;
       }
       return response.setOutcome(RecordStreamResponse.Outcome.OUTCOME_APPLIED).build();
+    }
+
+    /** Remembers no import. */
+    @Override
+    public void getSourcePositions(
+        GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> observer) {
+      respond(observer, GetSourcePositionsResponse.newBuilder().setRangesIncluded(RANGES).build());
     }
 
     @Override

@@ -170,14 +170,41 @@ final class PreviewTest {
   }
 
   @Test
-  void reportsKeysInScientificNotationAndTotalRows() throws IOException {
-    Path file = Files.writeString(directory.resolve("f"), "id,n\n1.23457E+15,1\nb,2\ntotal:,3\n");
+  void failsOnKeysInScientificNotation() throws IOException {
+    Path file = Files.writeString(directory.resolve("f"), "id,n\n1.23457E+15,1\nb,2\n");
+
+    Shell.Outcome outcome = preview(file, "--key id");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(outcome.err())
+        .contains("f:2 has the key 1.23457E+15, a number that a spreadsheet has shortened");
+    assertThat(preview(file, "--key id --exact-keys").outLines()).hasSize(2);
+  }
+
+  @Test
+  void severalSheetsWithTheColumnsNeedAChoice() throws IOException {
+    Path file = directory.resolve("f.xlsx");
+    try (OutputStream out = Files.newOutputStream(file);
+        Workbook workbook = new Workbook(out, "test", null)) {
+      for (String month : List.of("May", "June")) {
+        var sheet = workbook.newWorksheet(month);
+        sheet.value(0, 0, "k");
+        sheet.value(1, 0, "lamp");
+      }
+    }
+
+    assertThat(preview(file, "--key k").err()).contains("in several sheets: May, June");
+    assertThat(preview(file, "--key k --sheet June").outLines()).hasSize(1);
+  }
+
+  @Test
+  void reportsTotalRows() throws IOException {
+    Path file = Files.writeString(directory.resolve("f"), "id,n\na,1\nb,2\ntotal:,3\n");
 
     Shell.Outcome outcome = preview(file, "--key id --delta n");
 
     assertThat(outcome.err())
         .contains(
-            "f: line 2 has the key 1.23457E+15, a number that a spreadsheet has shortened",
             "f: line 4 is a total row (total:), and is skipped; --total-rows count counts it\n",
             "recorded 2, duplicate 0, rejected 0, left out 1\n");
     assertThat(preview(file, "--key id --delta n --exact-keys").outLines()).hasSize(3);
@@ -186,11 +213,11 @@ final class PreviewTest {
   }
 
   @Test
-  void reportsADataRowThatIsReadAsTheHeader() throws IOException {
+  void failsOnADataRowInPlaceOfTheHeader() throws IOException {
     Path file = Files.writeString(directory.resolve("f"), "a,2\nb,3\n");
 
     assertThat(preview(file, "--key 1").err())
-        .contains("f: line 1 is read as the header (a, 2); --no-header counts it");
+        .contains("line 1 does not look like a header (a, 2). Add --no-header");
   }
 
   @Test

@@ -251,7 +251,7 @@ final class ReplayRowsTest {
         "--delta n | k,n~a,1~~b,2~                              | a 1;b 2     |",
         "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: a 64-bit integer; if the word means no value, add --null many and --default n=0)",
         "--delta n | k,n~Total,3~a,1~b,2~                       | a 1;b 2     | f: line 2 is a total row (Total), and is skipped; --total-rows count counts it",
-        "--delta n | k,n~Total,4~a,1~b,2~                       | a 1;b 2;Total 4 | f: line 2 may be a total row (Total), but is counted as the key Total; --total-rows skip skips such rows",
+        "--delta n | k,n~Total,4~a,1~b,2~                       | Total 4;a 1;b 2 | f: line 2 may be a total row (Total), but is counted as the key Total; --total-rows skip skips such rows",
         "--time t  | t,k~2024-03-01,a~Grand total,~             | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
         "--time t  | k,t~a,2024-03-01~Total,~                   | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
         "--fill-down n           | k,n~a,1~                     | a 1 | f: --fill-down n has no effect: no other option reads this column",
@@ -317,7 +317,7 @@ final class ReplayRowsTest {
           k,s,n~a,Campaign Total,3~b,x,1~c,x,2 # `` # a 3;b 1;c 2 #
           k,s,n~a,f,1~a,m,2~a,Total,3 # --where s=Total # a 3 # may be a total row
           k,n~a,1~Total: x,9~b,2 # `` # a 1;Total: x 9;b 2 # may be a total row
-          k,n~Total,3~a,1~Total,2 # `` # a 1;Total 3;Total 2 # may be a total row
+          k,n~Total,3~a,1~Total,2 # `` # Total 3;a 1;Total 2 # may be a total row
           k,s,n~a,Shell,30~b,Total,20~c,Total,51~d,Esso,5 # `` # a 30;b 20;c 51;d 5 # line 3 may be a total row
           k,n~a,300~Total,200~b,1~Total,501 # `` # a 300;Total 200;b 1 # line 5 is a total row
           k,n~a,5~b,6~Total,11~c,7~Total,7~d,1~e,2~Total,3 # `` # a 5;b 6;c 7;d 1;e 2 # line 6 is a total row
@@ -329,8 +329,7 @@ final class ReplayRowsTest {
           k,n~k total,3~a,1~b,2 # --source s # a 1;b 2 # line 2 is a total row
           k,n~k total,9~a,1~b,2 # --total-rows skip # a 1;b 2 # line 2 is a total row
           k,n~k total,9~a,1~b,2 # --total-rows skip --source s # a 1;b 2 # line 2 is a total row
-          k,n~k total,9~a,1~b,2 # `` # a 1;b 2;k total 9 # line 2 may be a total row
-          k,n~k total,9~a,1~b,2 # --source s # k total 9;a 1;b 2 # line 2 may be a total row
+          k,n~k total,9~a,1~b,2 # `` # k total 9;a 1;b 2 # line 2 may be a total row
           k,n~Colgate Total,3~a,1~b,2~Total,6 # `` # Colgate Total 3;a 1;b 2 # line 5 is a total row
           """)
   void aTotalNeedsANameAndASum(String text, String options, String events, @Nullable String note)
@@ -524,8 +523,7 @@ final class ReplayRowsTest {
         .containsExactly(
             "f:3: rejected: time: 2999-01-01T00:00:00Z (expected: from the year 1 to 5 minutes after now)");
     assertThat(preview("k\na\nb", "--key k --source web").events()).containsExactly("a 1", "b 1");
-    assertThat(preview("[{\"k\":\"a\"}]\n", "--key k --source web").exitCode())
-        .isEqualTo(ExitCode.FAILED);
+    assertThat(preview("[{\"k\":\"a\"},\n", "--key k").exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(preview(ORDERS, "--key item --metric A!").exitCode()).isEqualTo(ExitCode.FAILED);
   }
 

@@ -270,7 +270,7 @@ final class ReplayTest {
   }
 
   @Test
-  void localTimesInANamespaceWithAZoneAreReported() throws IOException {
+  void localTimesInANamespaceWithAZoneNeedTheirZone() throws IOException {
     cluster.addNamespace(
         NamespaceDefinition.newBuilder()
             .setName("tokyo")
@@ -283,13 +283,13 @@ final class ReplayTest {
             directory.resolve("f.csv"),
             "k,local,utc\n" + "a,%s 08:00,%sT08:00:00Z\n".formatted(day, day).repeat(2));
 
-    assertThat(replay(file, "--key k --time local --namespace tokyo").errLines())
-        .singleElement()
-        .asString()
-        .endsWith(
-            "f.csv: times without an offset, such as "
-                + day
-                + " 08:00, are read as UTC, but the namespace uses Asia/Tokyo; add --time-zone Asia/Tokyo for local times, or --time-zone UTC to confirm");
+    for (String options : List.of("--time local", "--time utc --start " + day, "--at " + day)) {
+      Shell.Outcome outcome = replay(file, "--key k --namespace tokyo " + options);
+      assertThat(outcome.exitCode()).isNotZero();
+      assertThat(outcome.err())
+          .contains("has no offset, and the namespace uses Asia/Tokyo. Add --time-zone Asia/Tokyo");
+    }
+    assertThat(cluster.count("tokyo", "clicks", "a")).isZero();
     assertThat(replay(file, "--key k --time local --namespace tokyo --time-zone UTC").err())
         .isEmpty();
     assertThat(replay(file, "--key k --time utc --namespace tokyo").err()).isEmpty();

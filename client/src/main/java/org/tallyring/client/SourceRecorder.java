@@ -77,7 +77,8 @@ public final class SourceRecorder implements AutoCloseable {
   /** Queries the counted positions of a source, and returns a recorder that starts from them. */
   static SourceRecorder open(String source, boolean assignedTimes, ClientRuntime runtime) {
     checkName("source", source);
-    GetSourcePositionsResponse known = send(runtime.reader(), source);
+    // The positions only save sending duplicates, which the shards would recognize too.
+    GetSourcePositionsResponse known = send(runtime.reader(), source, /* abridged= */ true);
     SourceRecorder opened =
         new SourceRecorder(source, runtime, known, assignedTimes && known.getReadsAssignedTimes());
     opened.updatePositions(known);
@@ -85,6 +86,10 @@ public final class SourceRecorder implements AutoCloseable {
   }
 
   private static GetSourcePositionsResponse send(Reader reader, String source) {
+    return send(reader, source, /* abridged= */ false);
+  }
+
+  private static GetSourcePositionsResponse send(Reader reader, String source, boolean abridged) {
     return reader.send(
         new ReadRequest<>(
             "source_positions",
@@ -95,6 +100,7 @@ public final class SourceRecorder implements AutoCloseable {
                 GetSourcePositionsRequest.newBuilder()
                     .setNamespace(reader.namespace())
                     .setSource(source)
+                    .setAbridged(abridged)
                     .build()),
             response -> response));
   }

@@ -88,7 +88,7 @@ final class CrashRecoveryIT {
     IntStream.range(0, 2 * KEYS)
         .forEach(i -> lines.add("key-" + i % KEYS + "," + (1_341_386_100 + i) + "," + (i % 3 + 1)));
     Path rows = Files.write(processes.directory().resolve("rows-" + round + ".csv"), lines);
-    String options = "--key key --time time --time-format epoch_s --delta delta";
+    String options = "--key key --time time --time-format epoch_s --delta delta --again";
     assertThat(cluster.tally().replay(rows, "audited", options.split(" ")).lastLine())
         .isEqualTo("recorded 1000, duplicate 0, rejected 0");
     assertThat(cluster.tally().succeed("verify").lastLine())

@@ -51,7 +51,7 @@ import picocli.CommandLine.Spec;
     name = "replay",
     aliases = "import",
     description = {
-      "Imports events from files. Each row counts exactly once, across retries.",
+      "Imports events from files. Each row counts once: a file that was imported before resumes where its import ended. The import fails before it counts if a file has changed, or overlaps another.",
       "Invalid lines are rejected: the first five are shown, and the exit code is 3."
           + " Empty lines are skipped. COL is a column name, or a column number"
           + " starting at 1."
@@ -104,7 +104,7 @@ public final class ReplayCommand implements Callable<Integer> {
       names = "--source",
       paramLabel = "NAME",
       description =
-          "Make the import resumable under this name. Each file resumes where its last import ended. The import fails if the counted part of a file has changed.")
+          "The name of the system that writes the files. Files of different sources are not compared. A pipe or a followed file resumes only if it has a source.")
   private @Nullable String source;
 
   @Option(
@@ -115,7 +115,7 @@ public final class ReplayCommand implements Callable<Integer> {
   @Option(
       names = "--undo",
       description =
-          "Undo an import, given the same files, --source and options. The files can"
+          "Undo an import, given the same files and options. The files can"
               + " then be imported again.")
   private boolean undo;
 
@@ -187,10 +187,11 @@ public final class ReplayCommand implements Callable<Integer> {
       replay.check(inputs);
       totals = previewResult == null ? target.replay(replay) : previewResult.of(replay);
     }
-    if (source != null && plan.columns().rows().times().selects() && totals.duplicate() > 0) {
-      note(
-          "rows before the last one that source %s has counted are duplicates, even if its earlier --start or --end skipped them. To import another period, use another --source"
-              .formatted(source));
+    if (totals.duplicate() > 0 && source == null && plan.columns().eventId() == null) {
+      note("the duplicates were counted by an earlier import; --again counts a file once more");
+    }
+    if (totals.failure() != null && plan.again()) {
+      note("to resume this import, run the command without --again");
     }
     return report(previewResult, totals, rejections);
   }
@@ -231,10 +232,14 @@ public final class ReplayCommand implements Callable<Integer> {
   }
 
   private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
-    if (source == null || files.size() != 1 || files.get(0).equals("-") || preview) {
+    if (source == null
+        || files.size() != 1
+        || files.get(0).equals("-")
+        || preview
+        || plan.again()) {
       throw CliException.usage(
           "--follow needs --source and exactly one file, and cannot be used with"
-              + " --preview or standard input");
+              + " --preview, --again or standard input");
     }
     List<Replay.Totals> all = Collections.synchronizedList(new ArrayList<>());
     FollowedReplay followed =
@@ -253,15 +258,17 @@ public final class ReplayCommand implements Callable<Integer> {
   }
 
   private int undo(ReplayPlan plan, List<InputFile> inputs, ReplayTarget target) {
-    if (source == null || follow || preview || !inputs.stream().allMatch(InputFile::isRegular)) {
+    if (follow || preview || !inputs.stream().allMatch(InputFile::isRegular)) {
       throw CliException.usage(
-          "--undo needs --source and regular files, and cannot be used with --follow or --preview");
+          "--undo needs regular files, and cannot be used with --follow or --preview");
     }
     long undone;
-    try (ReplayUndo importer = new ReplayUndo(target, source, plan)) {
+    try (ReplayUndo importer = new ReplayUndo(target, plan)) {
       long counted = silently(inputs, importer::check);
       if (counted == 0) {
-        note("nothing from these files is counted under source " + source + " in their metrics");
+        note(
+            "nothing from these files is counted in their metrics "
+                + (source == null ? "without a --source" : "under source " + source));
       }
       confirmation.require(
           console, () -> counted == 0 ? null : "Undoing " + counted + " increments.");

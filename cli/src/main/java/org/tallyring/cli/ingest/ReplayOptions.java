@@ -1,9 +1,16 @@
 package org.tallyring.cli.ingest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.console.failure.CliException;
@@ -15,11 +22,28 @@ import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowOptions;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options that describe the input files of an import. Omitted ones are detected per file. */
 final class ReplayOptions {
 
+  /** The options that change no count of a file that can be read, or that are stored separately. */
+  private static final Set<String> NOT_IN_FINGERPRINT =
+      Set.of(
+          "--format",
+          "--delimiter",
+          "--quote",
+          "--sheet",
+          "--at",
+          "--again",
+          "--scale",
+          "--strategy",
+          "--round");
+
+  @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private ReplayColumns columns = new ReplayColumns();
   @Mixin private NewMetricOptions created = new NewMetricOptions();
   @Mixin private ReplayRowOptions rows = new ReplayRowOptions();
@@ -65,7 +89,7 @@ final class ReplayOptions {
   @Option(
       names = "--sheet",
       paramLabel = "NAME",
-      description = "The sheet of an Excel workbook. Default: the first that has the columns.")
+      description = "The sheet of an Excel workbook. Default: the one that has the columns.")
   private @Nullable String sheet;
 
   @Option(
@@ -92,7 +116,7 @@ final class ReplayOptions {
       paramLabel = "ZONE",
       description =
           "The time zone of times without an offset, for example Europe/Berlin or"
-              + " -07:00. Default: UTC.")
+              + " -07:00. Default: UTC, unless the namespace has a zone; then such times need this option.")
   private @Nullable String timeZone;
 
   @Option(
@@ -107,6 +131,12 @@ final class ReplayOptions {
           "Do not normalize keys, users and metric names. By default, surrounding"
               + " whitespace and zero-width spaces are removed, and accents are normalized.")
   private boolean exactKeys;
+
+  @Option(
+      names = "--again",
+      description =
+          "Count the files although they were imported before, or overlap files that were. If that is interrupted, resume it without this option.")
+  private boolean again;
 
   /**
    * Builds the import plan.
@@ -160,7 +190,21 @@ final class ReplayOptions {
         exactKeys,
         quoting,
         totalRows,
-        created.parse(mapping, metric));
+        created.parse(mapping, metric),
+        fingerprint(),
+        again);
+  }
+
+  /** Only the given options are hashed, so that a new option keeps the stored hashes valid. */
+  private long fingerprint() {
+    Map<String, List<String>> given = new TreeMap<>();
+    for (OptionSpec option : spec.options()) {
+      if (!option.originalStringValues().isEmpty()) {
+        given.put(option.longestName(), option.originalStringValues());
+      }
+    }
+    given.keySet().removeAll(NOT_IN_FINGERPRINT);
+    return Integer.toUnsignedLong(Hashing.sha256().hashString(given.toString(), UTF_8).asInt());
   }
 
   private void rejectForFormat(@Nullable String given) {

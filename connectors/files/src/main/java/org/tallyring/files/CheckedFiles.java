@@ -19,7 +19,6 @@ import java.util.function.LongPredicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.zip.ZipException;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.mapping.DecimalMark;
@@ -131,7 +130,7 @@ final class CheckedFiles {
         form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
       readAll(
           rows,
-          new KeyInspector(inspector),
+          plan.exactKeys() ? inspector : new KeyInspector(file.name(), inspector),
           content.isWhole() || content.workbook() != null,
           read -> content.parquet() != null && read == PARQUET_SAMPLE);
     }
@@ -182,18 +181,18 @@ final class CheckedFiles {
   /**
    * Makes the decisions that depend on whole files, or on their earlier imports.
    *
-   * @param positions those of the source, which receive the dialects; null if there is none
+   * @param positions receive the dialects
    * @param detectsMarks false to read numbers as in a stream
    * @throws ConnectorException if a file is ambiguous
    */
-  void settle(NamespaceMetrics metrics, @Nullable LogPositions positions, boolean detectsMarks) {
+  void settle(NamespaceMetrics metrics, LogPositions positions, boolean detectsMarks) {
     Set<InputFile> added = new HashSet<>();
     forEachFile(
         (file, form, content) -> {
-          if (form.format().isLog() || (positions != null && positions.skips(file))) {
+          if (form.format().isLog() || positions.skips(file)) {
             return;
           }
-          CountedLines counted = positions == null ? null : positions.resumed(file, content.head());
+          CountedLines counted = positions.resumed(file, form);
           if (counted != null && counted.predatesDialects()) {
             requireUnchangedRules(file, form);
             return;
@@ -222,18 +221,16 @@ final class CheckedFiles {
     if (detectsMarks) {
       detectMarks(metrics, positions);
     }
-    if (positions != null) {
-      forEachFile(
-          (file, form, content) -> {
-            if (added.contains(file)) {
-              if (new FileScanner(plan, file, content, notes)
-                  .startsWithTotal(form, newNumberReader(file))) {
-                dialects.put(file, dialect(file).withLeadingTotal());
-              }
-              positions.setDialect(file, dialect(file));
+    forEachFile(
+        (file, form, content) -> {
+          if (added.contains(file) && positions.tracks(file) && form.hasLines()) {
+            if (new FileScanner(plan, file, content, notes)
+                .startsWithTotal(form, newNumberReader(file))) {
+              dialects.put(file, dialect(file).withLeadingTotal());
             }
-          });
-    }
+            positions.setDialect(file, dialect(file));
+          }
+        });
   }
 
   /** Quotes, total rows and numbers had other rules before parts recorded their dialect. */
@@ -250,10 +247,9 @@ final class CheckedFiles {
    * Decides the decimal marks of each file from all its rows. This also finds the lists that the
    * mapping would count wrongly.
    *
-   * @param positions those of the source; null if there is none
    * @throws ConnectorException if a number stays ambiguous
    */
-  private void detectMarks(NamespaceMetrics metrics, @Nullable LogPositions positions) {
+  private void detectMarks(NamespaceMetrics metrics, LogPositions positions) {
     boolean isGiven = plan.columns().decimalMark() != null;
     if (plan.columns().numbers().isEmpty()) {
       return;
@@ -266,13 +262,13 @@ final class CheckedFiles {
     forEachFile(
         (file, form, content) -> {
           if ((isGiven && !form.format().isJson() && content.parquet() == null)
-              || (positions != null && positions.skips(file))) {
+              || positions.skips(file)) {
             return;
           }
-          CountedLines counted = positions == null ? null : positions.resumed(file, content.head());
+          CountedLines counted = positions.resumed(file, form);
           try (RowSource rows = open(file, form, content)) {
             // A line that is cut off within 1.250 would show a decimal point.
-            rows.holdBackLastLine(line -> positions != null && file.isBeingWritten());
+            rows.holdBackLastLine(line -> positions.tracks(file) && file.isBeingWritten());
             DecimalMarkDetector detector =
                 new DecimalMarkDetector(
                     plan,

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.time.InstantSource;
 import java.util.HashSet;
+import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
@@ -9,7 +10,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.RecordFailure;
@@ -39,7 +39,6 @@ final class ClientSink implements IncrementSink {
   private static final long SUSPICIOUS_DELTA = 1L << 40;
 
   private final TallyringClient client;
-  private final @Nullable String source;
   private final InstantSource clock;
   private final RejectionListener rejections;
   private final Map<Increment, InputRow> suspects = new ConcurrentHashMap<>();
@@ -54,7 +53,6 @@ final class ClientSink implements IncrementSink {
   /** Opened on the first row, because the namespace may be created with its first metric. */
   private @Nullable SourceRecorder recorder;
 
-  private final LogPositions positions;
   private final LongSummaryStatistics times = new LongSummaryStatistics();
 
   /**
@@ -65,7 +63,6 @@ final class ClientSink implements IncrementSink {
    */
   ClientSink(
       ReplayTarget target,
-      LogPositions positions,
       NamespaceMetrics metrics,
       Consumer<InputRow> beforeRecord,
       InstantSource clock,
@@ -78,34 +75,25 @@ final class ClientSink implements IncrementSink {
     this.clock = clock;
     this.rejections = rejections;
     client = target.client().onFailure(this::failed).build();
-    this.source = target.source();
-    this.positions = positions;
   }
 
-  @Override
-  public boolean tracksPositions() {
-    return source != null;
-  }
-
-  @Override
-  public boolean begin(InputFile file, Supplier<byte[]> head) {
-    return positions.begin(file, head);
-  }
-
-  private void recordWithPosition(String name, InputRow row, Increment increment) {
-
+  private void recordAt(LogPositions.Position position, InputRow row, Increment increment) {
+    String name = position.source();
     SourceRecorder open = recorder;
     if (open == null) {
       open = client.source(name);
       recorder = open;
     }
-    LogPositions.Position position = positions.next(row);
     if (open.isCoveredBySharedPosition(position.part(), position.value(), increment.metric())
         && warnedMetrics.add(increment.metric())) {
       notes.accept(
           "source " + name + ": " + SourceRecorder.sharedPositionsWarning(increment.metric()));
     }
-    open.record(position.part(), position.value(), increment);
+    if (row.timeMillis() == null && row.eventId() != null) {
+      open.recordWithAssignedTime(position.part(), position.value(), increment);
+    } else {
+      open.record(position.part(), position.value(), increment);
+    }
     if (position.isNew()) {
       addTime(row);
     }
@@ -120,27 +108,25 @@ final class ClientSink implements IncrementSink {
   }
 
   @Override
-  public boolean record(InputRow row) {
+  public boolean record(InputRow row, LogPositions.@Nullable Position position) {
     if (failure.get() != null) {
       return false;
     }
-    if (source != null) {
-      Increments.requirePosition(row, source);
-    }
     beforeRecord.accept(row);
     Long time = row.timeMillis();
-    Increment increment = Increments.of(row, null);
+    Increment increment =
+        position == null ? Increments.of(row, null) : position.increment(row, metrics);
     boolean suspicious =
         (time != null && time > clock.millis()) || Math.abs(row.delta()) > SUSPICIOUS_DELTA;
     if (suspicious && suspects.size() < MAX_SUSPECTS) {
       suspects.put(increment, row);
     }
     try {
-      if (source == null) {
+      if (position == null) {
         client.record(increment);
         addTime(row);
       } else {
-        recordWithPosition(source, row, increment);
+        recordAt(position, row, increment);
       }
     } catch (TallyringException e) {
       if (isFatal(e)) {
@@ -184,11 +170,11 @@ final class ClientSink implements IncrementSink {
 
   @Override
   public Outcome finish() {
-    RecordTotals totals = flush();
+    List<RecordTotals> totals = flush();
     TallyringException cause = failure.get();
     return new Outcome(
-        totals.applied(),
-        totals.duplicate(),
+        totals.stream().mapToLong(RecordTotals::applied).sum(),
+        totals.stream().mapToLong(RecordTotals::duplicate).sum(),
         unfinished.get(),
         cause == null ? null : String.valueOf(cause.getMessage()),
         cause != null && cause.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
@@ -199,18 +185,18 @@ final class ClientSink implements IncrementSink {
     return times;
   }
 
-  private RecordTotals flush() {
+  private List<RecordTotals> flush() {
+    client.flush();
     SourceRecorder open = recorder;
     if (open == null) {
-      client.flush();
-      return client.totals();
+      return List.of(client.totals());
     }
     try {
       open.flush();
     } catch (TallyringException e) {
       abort(e);
     }
-    return open.totals();
+    return List.of(client.totals(), open.totals());
   }
 
   @Override

@@ -7,9 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.LineSpan;
@@ -42,16 +40,36 @@ final class CountedLines {
   private static final int MAX_PREFIX_BYTES = 4096;
 
   /** How a file differs from what was counted. */
-  sealed interface Difference {}
+  sealed interface Difference {
+    String describe(String file);
+  }
 
   /** The file ends before the last counted line. */
-  record Shorter() implements Difference {}
+  record Shorter() implements Difference {
+    @Override
+    public String describe(String file) {
+      return file + " is shorter than when it was imported";
+    }
+  }
 
   /** A line in an interval was changed, added or removed. */
-  record Changed(long firstLine, long lastLine) implements Difference {}
+  record Changed(long firstLine, long lastLine) implements Difference {
+    @Override
+    public String describe(String file) {
+      return file
+          + " starts like a file that was imported before, but has changed "
+          + (firstLine == lastLine ? "in line " : "between lines " + firstLine + " and ")
+          + lastLine;
+    }
+  }
 
   /** A line was counted while incomplete, with the text {@code counted}. */
-  record Extended(long line, String counted) implements Difference {}
+  record Extended(long line, String counted) implements Difference {
+    @Override
+    public String describe(String file) {
+      return "%s:%d was counted as '%s', and has grown since".formatted(file, line, counted);
+    }
+  }
 
   private final String part;
   private final boolean predatesDialects;
@@ -68,7 +86,7 @@ final class CountedLines {
   /**
    * Selects the stored positions of one file.
    *
-   * @param positions the positions of the whole source, by part
+   * @param positions those of the file, by part
    */
   CountedLines(String part, Map<String, ? extends Collection<Long>> positions) {
     String continuation = part + CONTINUATION;
@@ -111,11 +129,10 @@ final class CountedLines {
     }
   }
 
-  /** The names of the files in a source, given the names of its parts. */
-  static Set<String> files(Set<String> parts) {
-    return parts.stream()
-        .map(name -> name.split("\\" + CONTINUATION, 2)[0])
-        .collect(Collectors.toSet());
+  /** The {@link ImportName} in the name of a part. */
+  static String withoutDialect(String part) {
+    int suffix = part.indexOf(CONTINUATION);
+    return suffix < 0 ? part : part.substring(0, suffix);
   }
 
   private static boolean isLegacy(long position) {
@@ -149,7 +166,11 @@ final class CountedLines {
         incomplete.isEmpty()
             ? line.checksum()
             : incomplete.getOrDefault(line.start(), line.checksum());
-    return (line.start() + 1 + index) << OFFSET_SHIFT | FLAG | checksum(sum);
+    return position(line.start() + index, sum);
+  }
+
+  static long position(long start, long sum) {
+    return (start + 1) << OFFSET_SHIFT | FLAG | checksum(sum);
   }
 
   /** Whether a line lies after all counted ones. */

@@ -15,6 +15,7 @@ import org.tallyring.mapping.time.DateOrder;
  * @param order the order of day and month in dates; null if it does not matter
  * @param dateHours whether 10-digit times are dates with an hour
  * @param charset the encoding; null if the rows are not lines of text
+ * @param section what determines the rows besides the content, such as the name of a sheet
  */
 record FileForm(
     ReplayFormat format,
@@ -23,11 +24,13 @@ record FileForm(
     @Nullable DateOrder order,
     boolean dateHours,
     @Nullable Charset charset,
+    String section,
     Opener opener) {
 
   /** A file without lines, whose times have not been inspected yet. */
-  FileForm(ReplayFormat format, String description, boolean hasMetrics, Opener opener) {
-    this(format, description, hasMetrics, null, false, null, opener);
+  FileForm(
+      ReplayFormat format, String description, boolean hasMetrics, String section, Opener opener) {
+    this(format, description, hasMetrics, null, false, null, section, opener);
   }
 
   /** Opens the rows of a file, or of its head. */
@@ -37,6 +40,11 @@ record FileForm(
   }
 
   FileForm withTimes(@Nullable DateOrder dateOrder, boolean hours) {
-    return new FileForm(format, description, hasMetrics, dateOrder, hours, charset, opener);
+    return new FileForm(
+        format, description, hasMetrics, dateOrder, hours, charset, section, opener);
+  }
+
+  boolean hasLines() {
+    return charset != null;
   }
 }

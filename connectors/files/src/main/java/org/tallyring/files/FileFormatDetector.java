@@ -94,6 +94,7 @@ final class FileFormatDetector {
           ReplayFormat.PARQUET,
           "Parquet",
           plan.columns().metric() != null,
+          ParquetRows.partitions(file),
           in -> ParquetRows.open(parquet, file, plan.columns()));
     }
     if (plan.format() == ReplayFormat.PARQUET) {
@@ -142,18 +143,14 @@ final class FileFormatDetector {
   private FileForm workbook(Path path) throws IOException {
     String given = plan.sheet();
     List<String> names = Worksheet.names(path);
-    String sheet =
-        given != null
-            ? given
-            : plan.header() && !names.isEmpty()
-                ? WorkbookRows.find(path, names, plan.columns())
-                : names.get(0);
+    String sheet = given == null ? WorkbookRows.find(path, file, names, plan) : given;
     boolean chosen = given != null || names.size() == 1;
     findings.add("Excel workbook, sheet " + sheet + (chosen ? "" : " (--sheet names another)"));
     return new FileForm(
         ReplayFormat.XLSX,
         String.join(", ", findings),
         plan.columns().metric() != null,
+        sheet,
         in -> new WorkbookRows(Worksheet.open(path, sheet), plan.columns(), plan.header()));
   }
 
@@ -190,6 +187,7 @@ final class FileFormatDetector {
         format,
         String.join(", ", findings),
         hasMetrics,
+        /* section= */ "",
         in ->
             new JsonDocument(
                 columns,
@@ -249,6 +247,7 @@ final class FileFormatDetector {
         /* order= */ null,
         /* dateHours= */ false,
         charset,
+        /* section= */ "",
         in -> RowSource.of(factory.create(), lineSource(in, charset)));
   }
 

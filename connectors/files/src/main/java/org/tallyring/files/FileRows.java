@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.tallyring.mapping.ColumnRef;
+import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowOptions;
@@ -19,6 +20,7 @@ final class FileRows implements RowHandler {
   private final Consumer<String> notes;
   private RowHandler parser = RowHandler.NONE;
   private long lastLine;
+  private long rows;
 
   FileRows(
       OptionEffects effects, Consumer<String> times, RowOptions options, Consumer<String> notes) {
@@ -38,6 +40,11 @@ final class FileRows implements RowHandler {
     return lastLine;
   }
 
+  /** Locates the current row by its ordinal, in a file whose rows are not lines. */
+  LineSpan ordinal() {
+    return new LineSpan(rows - 1, rows, 0);
+  }
+
   @Override
   public Map<String, String> state() {
     return parser.state();
@@ -49,6 +56,7 @@ final class FileRows implements RowHandler {
         options.times().at() != null && given.time() != null && given.time().isBlank();
     RawRow row = isDatedByOption ? given.withoutTime() : given;
     lastLine = row.line();
+    rows++;
     effects.passed();
     if (row.time() != null) {
       times.accept(row.time());

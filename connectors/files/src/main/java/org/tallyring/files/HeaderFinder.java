@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RowHandler;
@@ -76,8 +77,9 @@ final class HeaderFinder {
   }
 
   /**
-   * Warns of two pitfalls of column numbers: a column name is that number too, or the row that is
-   * read as the header looks like data.
+   * Warns if a column is given by a number that is also a column name.
+   *
+   * @throws ConnectorException if all columns are given by number, and the header looks like data
    */
   static void warnOfAmbiguities(
       InputColumns columns, List<String> names, long line, RowHandler handler) {
@@ -90,12 +92,9 @@ final class HeaderFinder {
       named |= column.isNamedIn(names);
     }
     if (!named && names.stream().anyMatch(HeaderFinder::looksLikeData)) {
-      handler.note(
-          "line "
-              + line
-              + " is read as the header ("
-              + ColumnRef.list(names)
-              + "); --no-header counts it");
+      throw ConnectorException.invalid(
+          "line %d does not look like a header (%s). Add --no-header to count it, or give a column by its name"
+              .formatted(line, ColumnRef.list(names)));
     }
   }
 

@@ -1,11 +1,10 @@
 package org.tallyring.files;
 
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.InputRow;
 
 /** Records the rows of an import. Not thread-safe. */
-public interface IncrementSink extends AutoCloseable {
+interface IncrementSink extends AutoCloseable {
 
   /**
    * The outcome of the rows that were not rejected.
@@ -30,27 +29,13 @@ public interface IncrementSink extends AutoCloseable {
     void rejected(String where, String reason);
   }
 
-  /** Whether files are parts of a source, and resume at their stored positions. */
-  default boolean tracksPositions() {
-    return false;
-  }
-
-  /**
-   * Starts the next file.
-   *
-   * @param head supplies the start of the file, as far as it was read
-   * @return false to skip the file
-   */
-  default boolean begin(InputFile file, Supplier<byte[]> head) {
-    return true;
-  }
-
   /**
    * Submits a row. Blocks while too many are in flight.
    *
+   * @param position null if the cluster does not remember the file
    * @return false if the sink has aborted and accepts no more rows
    */
-  boolean record(InputRow row);
+  boolean record(InputRow row, LogPositions.@Nullable Position position);
 
   /** Waits until every row has an outcome, or the sink has aborted. */
   Outcome finish();

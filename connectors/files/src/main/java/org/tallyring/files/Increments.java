@@ -5,9 +5,7 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
-import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.InputRow;
-import org.tallyring.mapping.LineSpan;
 
 /** Converts mapped rows for the client library. */
 final class Increments {
@@ -61,16 +59,5 @@ final class Increments {
     Stream.ofNullable(increment.eventId()).forEach(shown::eventId);
     increment.labels().forEach(shown::label);
     return shown.user(increment.user()).build().toString();
-  }
-
-  /**
-   * Checks that an import can resume after a row.
-   *
-   * @throws ConnectorException if rows are not lines of text
-   */
-  static void requirePosition(InputRow row, String source) {
-    if (row.span().equals(LineSpan.NONE)) {
-      throw ConnectorException.invalid("--source", source, "files with one event per line");
-    }
   }
 }

@@ -1,6 +1,7 @@
 package org.tallyring.files;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.FileInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -125,13 +127,17 @@ public final class InputFile {
   }
 
   /**
-   * Reads content from its start, for an inspection that leaves a stream intact for the import.
+   * Reads an inspected file from its start, and leaves a stream intact for the import.
    *
    * @return null if a followed file was rotated since it was opened
    */
-  @Nullable InputStream readAhead(Content content) throws IOException {
+  @Nullable InputStream readAhead() throws IOException {
+    if (isRegular()) {
+      return open();
+    }
+    Content content = Objects.requireNonNull(retained);
     if (!followed) {
-      return isRegular() ? content.in() : content.spooled();
+      return content.spooled();
     }
     try {
       InputStream reopened = new BufferedInputStream(Files.newInputStream(Path.of(name)));
@@ -145,6 +151,11 @@ public final class InputFile {
     } catch (NoSuchFileException rotated) {
       return null;
     }
+  }
+
+  /** Reads the complete lines in the head of an inspected stream. */
+  InputStream openHead() throws IOException {
+    return new ByteArrayInputStream(FileFormatDetector.head(Objects.requireNonNull(retained)));
   }
 
   /** The size on disk in bytes; 0 if it is unknown. */

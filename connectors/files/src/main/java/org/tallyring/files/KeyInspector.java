@@ -1,11 +1,12 @@
 package org.tallyring.files;
 
 import java.util.regex.Pattern;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 
 /**
- * Warns, before any row is recorded, of keys that a spreadsheet has rounded to scientific notation,
+ * Fails, before any row is recorded, on keys that a spreadsheet has rounded to scientific notation,
  * which merges distinct ids. Forwards rows to another handler. Not thread-safe.
  */
 final class KeyInspector implements RowHandler {
@@ -13,25 +14,21 @@ final class KeyInspector implements RowHandler {
   private static final Pattern SCIENTIFIC_NOTATION =
       Pattern.compile("[0-9]([.,][0-9]+)?E\\+[0-9]{2}");
 
+  private final String file;
   private final RowHandler next;
-  private boolean warned;
 
-  KeyInspector(RowHandler next) {
+  KeyInspector(String file, RowHandler next) {
+    this.file = file;
     this.next = next;
   }
 
   @Override
   public void row(RawRow row) {
     for (String part : row.keyParts()) {
-      if (!warned && SCIENTIFIC_NOTATION.matcher(part.strip()).matches()) {
-        warned = true;
-        next.note(
-            "line "
-                + row.line()
-                + " has the key "
-                + part.strip()
-                + ", a number that a spreadsheet has shortened, so several ids may be one key; save"
-                + " the column as text");
+      if (SCIENTIFIC_NOTATION.matcher(part.strip()).matches()) {
+        throw ConnectorException.invalid(
+            "%s:%d has the key %s, a number that a spreadsheet has shortened, so several ids may be one key. Save the column as text, or count such keys with --exact-keys"
+                .formatted(file, row.line(), part.strip()));
       }
     }
     next.row(row);

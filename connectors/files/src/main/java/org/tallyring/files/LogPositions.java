@@ -3,115 +3,143 @@ package org.tallyring.files;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.files.follow.LogPart;
+import org.tallyring.client.Increment;
 import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.LineSpan;
 
 /** Assigns a source part and position to each row of an import. Not thread-safe. */
 final class LogPositions {
 
+  /** For an import that the cluster does not remember. */
+  static LogPositions none() {
+    return new LogPositions(null, null);
+  }
+
   /**
    * A row's position in its source.
    *
    * @param isNew whether it lies after all rows that were counted from its file
+   * @param began the time of the import that first read the row; null if it is not stored
    */
-  record Position(String part, long value, boolean isNew) {}
+  record Position(String source, String part, long value, boolean isNew, @Nullable Long began) {
 
-  private final Map<String, Set<Long>> stored;
+    /**
+     * Converts the row. If it has no time, it gets that of its import, which an undo can reproduce.
+     * That is only the start of a minute, so other metrics leave the time to the shard.
+     */
+    Increment increment(InputRow row, NamespaceMetrics metrics) {
+      boolean isDated =
+          row.timeMillis() == null
+              && row.amounts().stream().allMatch(each -> metrics.sumsMinutes(each.metric()));
+      return Increments.of(row, isDated ? began : null);
+    }
+  }
 
-  /** The files of earlier imports, and those that this one has started, by name. */
-  private final Map<String, CountedLines> files = new HashMap<>();
+  /** The import that the rows of a file belong to. */
+  record Assignment(FileImport to, CountedLines lines) {
+    Assignment(FileImport to) {
+      this(to, to.lines());
+    }
+  }
 
-  private final Map<InputFile, String> added = new HashMap<>();
+  private final @Nullable String source;
+  private final @Nullable BiFunction<byte[], InputRow, Assignment> ofStream;
+  private final Map<InputFile, Assignment> assigned = new HashMap<>();
   private final Map<InputFile, Dialect> dialects = new HashMap<>();
   private final Set<InputFile> skipped = new HashSet<>();
   private Supplier<byte[]> head = () -> new byte[0];
-  private @Nullable String addedName;
-  private @Nullable Dialect dialect;
+  private @Nullable InputFile file;
 
-  /** The current file; null before its first row. */
-  private @Nullable CountedLines current;
+  /** That of the current file; null before its first row. */
+  private @Nullable Assignment current;
 
-  private boolean started;
-  private boolean resumedEarlierPart;
   private LineSpan line = LineSpan.NONE;
   private long rowOfLine;
 
-  /** Starts from the positions that the cluster has stored, by part. */
-  LogPositions(Map<String, Set<Long>> stored) {
-    this.stored = stored;
-    CountedLines.files(stored.keySet()).forEach(this::counted);
+  /**
+   * Creates the positions of one pass over the files.
+   *
+   * @param ofStream identifies an unassigned stream by what has arrived with its first row; null if
+   *     streams have no positions, as without {@code --source}
+   */
+  LogPositions(
+      @Nullable String source, @Nullable BiFunction<byte[], InputRow, Assignment> ofStream) {
+    this.source = source;
+    this.ofStream = ofStream;
   }
 
-  CountedLines counted(String name) {
-    return files.computeIfAbsent(name, absent -> new CountedLines(name, stored));
+  boolean isNamedSource() {
+    return ofStream != null;
   }
 
-  /** Sets the part name of a new file. The default name is a hash of its whole head. */
-  void add(InputFile file, String name) {
-    added.put(file, name);
+  /** Whether the rows of a file have positions. */
+  boolean tracks(InputFile input) {
+    return isNamedSource() || (source != null && input.isRegular());
+  }
+
+  void assign(InputFile input, Assignment assignment) {
+    assigned.put(input, assignment);
   }
 
   /** Sets the dialect that is stored for a new file. */
-  void setDialect(InputFile file, Dialect detected) {
-    dialects.put(file, detected);
+  void setDialect(InputFile input, Dialect detected) {
+    dialects.put(input, detected);
   }
 
   /** Excludes a file from the import. */
-  void skip(InputFile file) {
-    skipped.add(file);
+  void skip(InputFile input) {
+    skipped.add(input);
   }
 
-  boolean skips(InputFile file) {
-    return skipped.contains(file);
+  boolean skips(InputFile input) {
+    return skipped.contains(input);
   }
 
-  /** The lines that earlier imports have counted from a file; null if it is new. */
-  @Nullable CountedLines resumed(InputFile file, byte[] start) {
-    return added.containsKey(file)
-        ? null
-        : LogPart.find(files.keySet(), start).map(this::counted).orElse(null);
-  }
-
-  /** See {@link IncrementSink#begin}. */
-  boolean begin(InputFile file, Supplier<byte[]> start) {
-    head = start;
-    addedName = added.get(file);
-    dialect = dialects.get(file);
-    current = null;
-    line = LineSpan.NONE;
-    return !skipped.contains(file);
+  /** The lines that earlier imports have counted from a file; null if that is not known. */
+  @Nullable CountedLines resumed(InputFile input, FileForm form) {
+    Assignment assignment = assigned.get(input);
+    return assignment == null || !form.hasLines() ? null : assignment.lines;
   }
 
   /**
-   * Whether the source has earlier files, but no file of this import resumed one. An overlap cannot
-   * be ruled out.
+   * Starts the next file.
+   *
+   * @param start supplies the start of the file, as far as it was read
    */
-  boolean matchesNoEarlierFile() {
-    return started && !stored.isEmpty() && !resumedEarlierPart;
+  void begin(InputFile input, Supplier<byte[]> start) {
+    file = tracks(input) ? input : null;
+    head = start;
+    current = null;
+    line = LineSpan.NONE;
   }
 
-  /** The position of the next row of the current file. */
-  Position next(InputRow row) {
+  /** The position of the next row of the current file; null if it has none. */
+  @Nullable Position next(InputRow row) {
+    if (file == null) {
+      return null;
+    }
     if (current == null) {
-      String name = addedName == null ? nameOf(head.get(), row) : addedName;
-      started = true;
-      resumedEarlierPart |= CountedLines.files(stored.keySet()).contains(name);
-      current = counted(name);
+      current =
+          assigned.computeIfAbsent(
+              file, stream -> Objects.requireNonNull(ofStream).apply(head.get(), row));
+      Dialect dialect = dialects.get(file);
       if (dialect != null) {
-        current.begin(dialect);
+        current.lines.begin(dialect);
       }
     }
     rowOfLine = row.span().equals(line) ? rowOfLine + 1 : 0;
     line = row.span();
-    return new Position(current.part(line), current.position(line, rowOfLine), current.isNew(line));
-  }
-
-  private String nameOf(byte[] start, InputRow first) {
-    return LogPart.find(files.keySet(), start)
-        .orElseGet(() -> LogPart.nameOfHead(start, first.span().end()));
+    ImportName name = current.to.name();
+    return new Position(
+        current.to.source(),
+        current.lines.part(line),
+        current.lines.position(line, rowOfLine),
+        current.lines.isNew(line),
+        line.start() < name.length() ? name.began() : null);
   }
 }

@@ -11,10 +11,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.Metrics;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.MetricDefinition.StrategyCase;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.topology.name.NameRules;
+import org.tallyring.topology.window.BucketWidth;
 
 /**
  * The metrics of a namespace at the start of an import, plus those that it creates. Results are
@@ -117,6 +120,14 @@ final class NamespaceMetrics implements Metrics {
   @Override
   public @Nullable String timeZone() {
     return timeZone;
+  }
+
+  /** Whether a metric adds exactly, and tells no times within a minute apart. */
+  boolean sumsMinutes(String name) {
+    MetricDefinition metric = definition(name);
+    return (metric.hasFixedWindow() || metric.getStrategyCase() == StrategyCase.STRATEGY_NOT_SET)
+        && Namespaces.bucketWidth(metric).equals(BucketWidth.MINUTE)
+        && Namespaces.horizonMillis(metric) == 0;
   }
 
   /** The metrics that count distinct users. */

@@ -14,8 +14,8 @@ import org.tallyring.mapping.RowTimes;
 import org.tallyring.mapping.time.TimeFormat;
 
 /**
- * Reports what the options of an import did: how many rows each filter skipped, which options had
- * no effect, and where a default changed the result. Not thread-safe.
+ * Reports what the options of an import did: how many rows each filter skipped, and which options
+ * had no effect. It fails where a default would change the result. Not thread-safe.
  */
 final class OptionEffects {
 
@@ -36,12 +36,24 @@ final class OptionEffects {
    * Creates the tracker for one import.
    *
    * @param namespaceZone the time zone of the namespace; null if it is UTC or unknown
+   * @throws ConnectorException if the zone of a time in the options is in doubt
    */
   OptionEffects(ReplayPlan plan, @Nullable String namespaceZone, Consumer<String> notes) {
     this.plan = plan;
     this.namespaceZone = namespaceZone;
     this.notes = notes;
     plan.columns().rows().filters().forEach(option -> skipped.put(option, 0L));
+    if (plan.columns().rows().times().hasLocal()
+        && plan.timeZone() == null
+        && namespaceZone != null) {
+      throw unknownZone("--at, --start or --end");
+    }
+  }
+
+  private ConnectorException unknownZone(String time) {
+    return ConnectorException.invalid(
+        "%s has no offset, and the namespace uses %s. Add --time-zone %2$s for local times, or --time-zone UTC"
+            .formatted(time, namespaceZone));
   }
 
   /** Reports the given options that the format of a file does not use. */
@@ -79,15 +91,7 @@ final class OptionEffects {
       if (!usedZone && dependsOnZone(time, actual, probe)) {
         usedZone = true;
         if (assumed) {
-          notes.accept(
-              file
-                  + ": times without an offset, such as "
-                  + time.strip()
-                  + ", are read as UTC, but the namespace uses "
-                  + namespaceZone
-                  + "; add --time-zone "
-                  + namespaceZone
-                  + " for local times, or --time-zone UTC to confirm");
+          throw unknownZone(file + ": the time " + time.strip());
         }
       }
     };
@@ -125,7 +129,7 @@ final class OptionEffects {
     }
     if (times.at() == null && untimed == 0) {
       notes.accept(
-          "rows without a time count now, also in today's rankings and quotas, and cannot be undone; to date them, use --time or --at");
+          "rows without a time count now, also in today's rankings and quotas; to date them, use --time or --at");
     }
     untimed++;
   }
@@ -175,11 +179,6 @@ final class OptionEffects {
           untimed == 0
               ? "--at has no effect: no valid row lacks a time"
               : "--at dated " + rows(untimed));
-    }
-    if (times.hasLocal() && plan.timeZone() == null && namespaceZone != null && !usedZone) {
-      notes.accept(
-          "--at, --start and --end are read as UTC, but the namespace uses %s; add --time-zone %1$s for local times"
-              .formatted(namespaceZone));
     }
     if (anyRow && plan.timeZone() != null && !usedZone && !times.hasLocal()) {
       notes.accept("--time-zone has no effect: no row has a time without an offset");

@@ -1,26 +1,20 @@
 package org.tallyring.files;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
-import org.tallyring.files.follow.LogPart;
 import org.tallyring.mapping.RowHandler;
 
 /**
- * Searches a new file for rows that were counted from an earlier one, as in a download of the last
- * 30 days that is repeated a day later.
+ * Searches a new file for the last rows that were counted from earlier ones, which their {@link
+ * RowSketch} lacks if they have grown.
  *
- * <p>The cluster knows two things about an earlier file. Its part name is a hash of its header and
- * first row. Two adjacent positions give the length and the checksum of the segment between two of
- * its last lines. Either is evidence only if it occurs once in the new file, because otherwise
+ * <p>Two adjacent positions give the length and the checksum of the segment between two of the last
+ * lines of a file. That is evidence only if it occurs once in the new file, because otherwise
  * distinct events have equal lines. Not thread-safe.
  *
  * <p>The last rows of an earlier file are therefore found only if their keys are spread over at
@@ -39,24 +33,20 @@ final class OverlapDetector {
 
   private record Shape(long length, int checksum) {}
 
-  private record Segment(String file, int index) {}
+  private record Segment(int file, int index) {}
 
   /** Consecutive segments that were found, from {@code firstLine} to the end of {@code last}. */
   private record Run(Segment last, int segments, long firstLine) {}
 
-  private final Set<String> files;
-  private final Set<Integer> nameLengths;
   private final Map<Shape, Segment> segments = new HashMap<>();
 
   /** A prefilter that avoids nearly all lookups in {@link #segments}. */
   private final BitSet checksums = new BitSet();
 
-  /** Indexes the stored positions of a source, given by part. */
-  OverlapDetector(Map<String, Set<Long>> positions) {
-    files = CountedLines.files(positions.keySet());
-    nameLengths = files.stream().map(LogPart::lengthOf).collect(Collectors.toSet());
-    for (String file : files) {
-      List<Long> stored = new CountedLines(file, positions).checksummed();
+  /** Indexes the stored positions of some imports. */
+  OverlapDetector(List<FileImport> imports) {
+    for (int file = 0; file < imports.size(); file++) {
+      List<Long> stored = imports.get(file).lines().checksummed();
       for (int i = 1; i < stored.size(); i++) {
         long from = stored.get(i - 1);
         long to = stored.get(i);
@@ -71,13 +61,13 @@ final class OverlapDetector {
   }
 
   /**
-   * Returns the number of a line that was counted before.
+   * Returns the number of a line that was counted before; 0 if there is none.
    *
-   * @param header the bytes before the first row; null if the rows have no times
+   * @param survey that of the same lines
    */
-  OptionalLong find(LineSource lines, byte @Nullable [] header) throws IOException {
-    // By part name or segment: the line where it was found, or 0 if it was found again.
-    Map<Object, Long> evidence = new HashMap<>();
+  long find(LineSource lines, FileSurvey survey) throws IOException {
+    // By segment: the line where it was found, or 0 if it was found again.
+    Map<Segment, Long> evidence = new HashMap<>();
     long[] starts = new long[MAX_SEGMENT_LINES];
     long[] sums = new long[MAX_SEGMENT_LINES];
     @Nullable Run[] runs = new Run[MAX_SEGMENT_LINES];
@@ -85,10 +75,6 @@ final class OverlapDetector {
     for (Line line = lines.next(RowHandler.NONE);
         line != null;
         line = lines.next(RowHandler.NONE)) {
-      String name = header == null ? null : nameStartingWith(header, line, lines);
-      if (name != null && files.contains(name)) {
-        evidence.merge(name, line.number(), (first, again) -> 0L);
-      }
       Run run = null;
       for (int i = 0; i < Math.min(read, MAX_SEGMENT_LINES); i++) {
         int checksum = CountedLines.checksum(line.span().checksum() - sums[i]);
@@ -104,7 +90,9 @@ final class OverlapDetector {
                   : new Run(segment, 1, line.number());
         }
       }
-      if (run != null && isSignificant(run, line.number(), header != null)) {
+      if (run != null
+          && survey.covers(line.span())
+          && isSignificant(run, line.number(), !survey.hasUntimedRows())) {
         evidence.merge(run.last, run.firstLine, (first, again) -> 0L);
       }
       int slot = (int) (read++ % MAX_SEGMENT_LINES);
@@ -112,34 +100,16 @@ final class OverlapDetector {
       sums[slot] = line.span().checksum();
       runs[slot] = run;
     }
-    return evidence.values().stream().mapToLong(Long::longValue).filter(line -> line > 0).min();
+    return evidence.values().stream()
+        .mapToLong(Long::longValue)
+        .filter(line -> line > 0)
+        .min()
+        .orElse(0);
   }
 
   private boolean isSignificant(Run run, long lastLine, boolean timed) {
     double trials = (double) lastLine * segments.size();
     return Math.scalb(trials, -CountedLines.CHECKSUM_BITS * run.segments) < FALSE_POSITIVES
         && (timed || lastLine - run.firstLine + 1 >= MIN_UNTIMED_LINES);
-  }
-
-  /**
-   * The part name of a file with this line as its first row; null if no known name has that length.
-   */
-  private @Nullable String nameStartingWith(byte[] header, Line line, LineSource lines) {
-    int length = header.length + (int) (line.span().end() - line.span().start());
-    if (!nameLengths.contains(length)) {
-      return null;
-    }
-    byte[] text = line.text().getBytes(lines.charset());
-    byte[] start =
-        ByteBuffer.allocate(length)
-            .put(header)
-            .put(text, 0, Math.min(text.length, length - header.length))
-            .array();
-    int ending = length - header.length - text.length;
-    if (ending > 0) {
-      start[length - ending] = '\r';
-      start[length - 1] = '\n';
-    }
-    return LogPart.name(start, length);
   }
 }

@@ -9,7 +9,9 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.mapping.ColumnRef;
@@ -73,6 +75,11 @@ final class ParquetRows implements RowSource {
     }
     selected = Arrays.stream(table.used()).filter(position -> position < stored).toArray();
     amounts = new ListAmounts(columns, column -> listed.get(column.positionIn(names)) ? 1 : 0);
+  }
+
+  /** The directories in a path that are columns. */
+  static String partitions(String path) {
+    return PARTITION.matcher(path).results().map(MatchResult::group).collect(Collectors.joining());
   }
 
   private static String partitionValue(String text) {

@@ -92,25 +92,18 @@ public final class Preview implements IncrementSink {
               }
               return scales.define(metric);
             });
-    replay
-        .files()
-        .settle(
-            metrics, source == null ? null : new LogPositions(Map.of()), /* detectsMarks= */ true);
+    ImportHistory empty = new ImportHistory(source, request -> List.of());
+    LogPositions positions =
+        new SourceCheck(empty, replay, Duration.ofDays(1), /* follows= */ false, note -> {})
+            .check();
+    replay.files().settle(metrics, positions, /* detectsMarks= */ true);
     replay.files().inspectDeltas(scales, metrics);
     replay.requireMetric(metrics);
-    return replay.run(metrics, this);
+    return replay.run(metrics, positions, this);
   }
 
   @Override
-  public boolean tracksPositions() {
-    return source != null;
-  }
-
-  @Override
-  public boolean record(InputRow row) {
-    if (source != null) {
-      Increments.requirePosition(row, source);
-    }
+  public boolean record(InputRow row, LogPositions.@Nullable Position position) {
     Long time = row.timeMillis();
     if (time != null
         && (time < WindowLevel.MIN_TIME_MILLIS || time > clock.millis() + MAX_AHEAD.toMillis())) {

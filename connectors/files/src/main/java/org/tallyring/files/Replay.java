@@ -26,6 +26,7 @@ import org.tallyring.mapping.TextNormalizer;
 public final class Replay {
 
   private final ReplayPlan plan;
+  private final Instant now;
   private final Rejections rejections;
   private final Progress progress;
   private final Consumer<String> notes;
@@ -54,6 +55,7 @@ public final class Replay {
       Instant now,
       Consumer<String> notes) {
     this.plan = plan;
+    this.now = now;
     this.rejections = rejections;
     this.progress = progress;
     this.notes = notes;
@@ -136,13 +138,13 @@ public final class Replay {
    * rows. A read error is reported in the totals rather than thrown, because the rows before it are
    * counted.
    */
-  public Totals run(Metrics metrics, IncrementSink sink) {
+  Totals run(Metrics metrics, LogPositions positions, IncrementSink sink) {
     readerState.clear();
     RuntimeException unreadable = null;
     AmountParser amounts = plan.newAmountParser(metrics, notes);
     OptionEffects effects = new OptionEffects(plan, metrics.timeZone(), notes);
     try {
-      readAll(amounts, sink, effects);
+      readAll(amounts, positions, sink, effects);
       effects.report();
       amounts.reportRounding(notes);
       spellings.report(notes);
@@ -177,15 +179,21 @@ public final class Replay {
     return plan;
   }
 
+  Instant now() {
+    return now;
+  }
+
   Rejections rejections() {
     return rejections;
   }
 
-  private void readAll(AmountParser amounts, IncrementSink sink, OptionEffects effects) {
+  private void readAll(
+      AmountParser amounts, LogPositions positions, IncrementSink sink, OptionEffects effects) {
     long before = 0;
     for (Map.Entry<InputFile, FileForm> entry : files.forms().entrySet()) {
       InputFile file = entry.getKey();
-      if (!readFile(file, entry.getValue(), before, amounts, sink, effects)) {
+      if (!positions.skips(file)
+          && !readFile(file, entry.getValue(), before, amounts, positions, sink, effects)) {
         return;
       }
       try {
@@ -203,6 +211,7 @@ public final class Replay {
       FileForm form,
       long before,
       AmountParser amounts,
+      LogPositions positions,
       IncrementSink sink,
       OptionEffects effects) {
     FileRows handler =
@@ -212,31 +221,25 @@ public final class Replay {
             plan.columns().rows(),
             note -> files.noteOnce(file, file.name() + ": " + note));
     try (Content content = file.content(bytes -> progress.readTo(before + bytes))) {
-      if (sink.tracksPositions() && form.format().hasTypedCells()) {
-        throw ConnectorException.invalid(
-            "--source needs a file with one event per line, and " + file.name() + " is not one");
-      }
-      if (sink.tracksPositions() && !sink.begin(file, content::headSoFar)) {
-        return true;
-      }
+      positions.begin(file, content::headSoFar);
+      boolean mayGrow = positions.tracks(file) && form.hasLines();
       boolean hasText = form.format().hasTypedCells() || content.head().length > 0;
       try (RowSource rows = form.opener().open(content.in())) {
-        if (sink.tracksPositions()) {
+        if (mayGrow) {
           rows.holdBackLastLine(line -> isIncomplete(file, line));
         }
         NumberReader numbers = files.newNumberReader(file);
         TotalRows totals =
-            new TotalRows(
-                plan, files.dialect(file), numbers, rows::span, sink.tracksPositions(), handler);
+            new TotalRows(plan, files.dialect(file), numbers, rows::span, mayGrow, handler);
         RowHandler first = TotalRows.applies(plan, form) ? totals : handler;
         RowParser parser =
             new RowParser(
                 file.name(),
-                totals::span,
+                form.hasLines() ? totals::span : handler::ordinal,
                 plan.newTimeFormat(form),
                 amounts,
                 normalizer,
-                rejections.sink(file.name(), recording(form, sink, effects)));
+                rejections.sink(file.name(), recording(form, positions, sink, effects)));
         amounts.readWith(numbers);
         parser.resume(readerState);
         handler.passTo(parser);
@@ -249,7 +252,7 @@ public final class Replay {
         totals.finish();
         leftOut += parser.leftOut();
         // An empty file is normal for a log that was just rotated.
-        if (handler.lastLine() == 0 && !sink.tracksPositions()) {
+        if (handler.lastLine() == 0 && !positions.isNamedSource()) {
           emptyFiles
               .computeIfAbsent(emptyFileMessage(hasText, form), message -> new ArrayList<>())
               .add(file.name());
@@ -270,7 +273,8 @@ public final class Replay {
         : "nothing to count, there is no event";
   }
 
-  private Predicate<InputRow> recording(FileForm form, IncrementSink sink, OptionEffects effects) {
+  private Predicate<InputRow> recording(
+      FileForm form, LogPositions positions, IncrementSink sink, OptionEffects effects) {
     RowTimes options = plan.columns().rows().times();
     return given -> {
       InputRow row =
@@ -293,7 +297,7 @@ public final class Replay {
       if (!plan.columns().changes()) {
         repeatedIds.add(row);
       }
-      return sink.record(row);
+      return sink.record(row, positions.next(row));
     };
   }
 

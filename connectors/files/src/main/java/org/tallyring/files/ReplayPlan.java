@@ -29,6 +29,9 @@ import org.tallyring.proto.v1.MetricDefinition;
  * @param logFormat the web server's log format string; null for the standard formats
  * @param exactKeys whether to disable the normalization of keys
  * @param created the options of created metrics
+ * @param fingerprint a hash of the options that determine what the rows count, other than their
+ *     {@link org.tallyring.mapping.RowTimes}. Stored imports depend on it
+ * @param again whether the files count even if they were imported before
  */
 public record ReplayPlan(
     @Nullable ReplayFormat format,
@@ -44,7 +47,9 @@ public record ReplayPlan(
     boolean exactKeys,
     @Nullable Quoting quoting,
     @Nullable TotalRowPolicy totalRows,
-    NewMetrics created) {
+    NewMetrics created,
+    long fingerprint,
+    boolean again) {
 
   private static final String DEFAULT_METRIC = "clicks";
 
@@ -80,7 +85,9 @@ public record ReplayPlan(
         /* exactKeys= */ false,
         /* quoting= */ null,
         /* totalRows= */ null,
-        created);
+        created,
+        /* fingerprint= */ 0,
+        /* again= */ false);
   }
 
   /** The same options with another mapping. */
@@ -99,7 +106,14 @@ public record ReplayPlan(
         exactKeys,
         quoting,
         totalRows,
-        created);
+        created,
+        fingerprint,
+        again);
+  }
+
+  /** Whether the rows have event ids, which change events derive. */
+  boolean hasEventIds() {
+    return columns.eventId() != null || columns.changes();
   }
 
   /** The zone in which times without an offset are read. */

@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractBlockingStub;
 import java.io.InputStream;
@@ -7,10 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -44,7 +42,7 @@ import org.tallyring.proto.v1.SourcePosition;
  *
  * @param server an aggregator or a shard
  * @param timeouts the timeouts of each attempt
- * @param source the name of the source whose files resume at their stored positions; null for none
+ * @param source the name of the source that the files belong to; null for the default one
  * @param create whether to create a missing namespace and missing metrics
  * @param deadline how long to retry a request
  * @param notes receives notices for the user
@@ -80,10 +78,8 @@ public record ReplayTarget(
   private Replay.Totals replay(Replay replay, Runnable onAbort, boolean follows) {
     try (ServerConnection connection = connection()) {
       NamespaceDefinition existing = definition(connection);
-      LogPositions positions =
-          source == null
-              ? new LogPositions(Map.of())
-              : new SourceCheck(source, positions(connection, source), notes).check(replay);
+      SourceCheck check = check(replay, connection, existing, follows);
+      LogPositions positions = check == null ? LogPositions.none() : check.check();
       ImportRetention retention = new ImportRetention(this, connection, Instant.now());
       NewScales scales = replay.newScales();
       NamespaceDefinition.Builder template = NamespaceDefinition.newBuilder();
@@ -91,9 +87,8 @@ public record ReplayTarget(
           new PendingMetrics(missing -> createMetrics(connection, template.build(), missing));
       NamespaceMetrics metrics =
           metrics(replay.plan(), existing, metric -> pending.add(scales.define(metric)));
-      LogPositions tracked = source == null ? null : positions;
       // The rotated files of a followed log must be read as they were before the rotation.
-      replay.files().settle(metrics, tracked, /* detectsMarks= */ !follows);
+      replay.files().settle(metrics, positions, /* detectsMarks= */ !follows);
       if (create
           && !(replay.files().hasOneMetric()
               && replay.plan().fixedMetrics().stream().allMatch(metrics::existed))) {
@@ -108,17 +103,12 @@ public record ReplayTarget(
       try (ClientSink sink =
           new ClientSink(
               this,
-              positions,
               metrics,
               pending::createFor,
               InstantSource.system(),
               replay.rejections()::add,
               onAbort)) {
-        Replay.Totals totals = replay.run(metrics, sink);
-        // A followed file is new after every rotation.
-        if (!follows) {
-          noteUnmatchedFiles(positions);
-        }
+        Replay.Totals totals = replay.run(metrics, positions, sink);
         if (totals.failure() == null
             && replay.rejections().count() == 0
             && (totals.recorded() > 0 || !scales.dependOnRows())) {
@@ -131,19 +121,41 @@ public record ReplayTarget(
         // After a failure the cluster may be unreachable, and the totals must still be reported.
         if (totals.failure() == null) {
           retention.finish(sink.times());
+          if (check != null) {
+            check.requireNoRace(() -> history(connection));
+          }
         }
         return totals;
       }
     }
   }
 
-  private void noteUnmatchedFiles(LogPositions positions) {
-    if (positions.matchesNoEarlierFile()) {
-      notes.accept(
-          "source "
-              + source
-              + ": no file starts like one that was imported before, so all lines counted as new. If a file joins several logs, lines of an earlier import counted twice; give the logs one by one instead");
+  /** Returns null if the cluster cannot remember the import. */
+  private @Nullable SourceCheck check(
+      Replay replay,
+      ServerConnection connection,
+      @Nullable NamespaceDefinition existing,
+      boolean follows) {
+    if (source == null
+        && replay.files().forms().keySet().stream().noneMatch(InputFile::isRegular)) {
+      return null;
     }
+    ImportHistory history;
+    try {
+      history = history(connection);
+    } catch (ConnectorException e) {
+      if (source != null || Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
+        throw e;
+      }
+      notes.accept(
+          "without the role write:%s, the import is not remembered: it counts again if it is repeated, and cannot be undone"
+              .formatted(namespace));
+      return null;
+    }
+    long idHorizon =
+        Namespaces.eventIdHorizonMillis(
+            Objects.requireNonNullElse(existing, NamespaceDefinition.getDefaultInstance()));
+    return new SourceCheck(history, replay, Duration.ofMillis(idHorizon), follows, notes);
   }
 
   private void noteUncountedUsers(Replay replay, Set<String> distinct) {
@@ -177,38 +189,28 @@ public record ReplayTarget(
       return null;
     }
     try (ServerConnection connection = connection()) {
-      begun.addAll(CountedLines.files(positions(connection, source).keySet()));
+      history(connection).all().stream()
+          .filter(each -> each.source().equals(source))
+          .forEach(each -> begun.add(each.name().file()));
     }
     for (Path path : earlier) {
       byte[] head = InputFile.of(path.toString(), InputStream.nullInputStream()).head();
-      if (LogPart.find(begun, head).isPresent()) {
+      if (!LogPart.findAll(begun, head).isEmpty()) {
         return path;
       }
     }
     return null;
   }
 
-  /** The positions that the ranges have stored for a source, by part. */
-  Map<String, Set<Long>> positions(ServerConnection connection, String sourceName) {
-    GetSourcePositionsRequest request =
-        GetSourcePositionsRequest.newBuilder()
-            .setNamespace(namespace)
-            .setSource(sourceName)
-            .build();
-    Map<String, Set<Long>> parts = new HashMap<>();
-    for (SourcePosition stored :
-        callWithRetries(
-            connection,
-            CounterServiceGrpc.newBlockingStub(connection.channel()),
-            stub -> positionsIfAny(stub, request))) {
-      Set<Long> partPositions = parts.computeIfAbsent(stored.getPart(), absent -> new HashSet<>());
-      if (stored.getPosition() >= 0) {
-        partPositions.add(stored.getPosition());
-      }
-      partPositions.addAll(stored.getRestoredPositionsList());
-      stored.getByMetricList().forEach(metric -> partPositions.add(metric.getPosition()));
-    }
-    return parts;
+  /** Queries the earlier imports. The result queries the connection again. */
+  ImportHistory history(ServerConnection connection) {
+    return new ImportHistory(
+        source,
+        request ->
+            callWithRetries(
+                connection,
+                CounterServiceGrpc.newBlockingStub(connection.channel()),
+                stub -> positionsIfAny(stub, request.setNamespace(namespace).build())));
   }
 
   private static List<SourcePosition> positionsIfAny(

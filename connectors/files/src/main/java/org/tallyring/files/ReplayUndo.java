@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -32,9 +31,9 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
  */
 public final class ReplayUndo implements AutoCloseable {
 
-  private final String source;
   private final ReplayTarget target;
   private final TallyringClient client;
+  private final ServerConnection connection;
   private final ReplayPlan plan;
   private @Nullable Match match;
 
@@ -48,7 +47,7 @@ public final class ReplayUndo implements AutoCloseable {
   private record Match(Pass reading, SourceUndo undo, long increments, Set<String> parts) {}
 
   /** Queried once, so that both passes give a row the same position. */
-  private @Nullable Map<String, Set<Long>> stored;
+  private @Nullable ImportHistory history;
 
   private interface Step {
     void accept(String part, long position, Increment increment);
@@ -59,11 +58,11 @@ public final class ReplayUndo implements AutoCloseable {
    *
    * @param target the import's target, without {@code create}
    */
-  public ReplayUndo(ReplayTarget target, String source, ReplayPlan plan) {
+  public ReplayUndo(ReplayTarget target, ReplayPlan plan) {
     this.plan = plan;
-    this.source = source;
     this.target = target;
     this.client = target.client().build();
+    this.connection = target.connection();
   }
 
   /**
@@ -74,6 +73,7 @@ public final class ReplayUndo implements AutoCloseable {
    * @throws ConnectorException if they cannot be undone
    */
   public long check(Function<ReplayPlan, Replay> replays) {
+    String source = Objects.requireNonNullElse(target.source(), ImportHistory.DEFAULT_SOURCE);
     List<RuntimeException> failures = new ArrayList<>();
     Set<String> mismatched = new HashSet<>();
     boolean readingsDiffer =
@@ -134,24 +134,23 @@ public final class ReplayUndo implements AutoCloseable {
     Replay replay =
         replays.apply(
             reading == Pass.DETECTED ? plan : plan.with(plan.columns().withoutDecimalMark()));
-    try (ServerConnection connection = target.connection()) {
-      if (stored == null) {
-        stored = target.positions(connection, source);
-      }
-      NamespaceMetrics metrics = target.metrics(connection, replay.plan());
-      replay.requireMetric(metrics);
-      replay.files().settle(metrics, new LogPositions(stored), reading == Pass.DETECTED);
-      switch (reading) {
-        case POINT -> replay.files().assumeMark(DecimalMark.POINT);
-        case COMMA -> replay.files().assumeMark(DecimalMark.COMMA);
-        case DETECTED, STREAM -> {}
-      }
-      String failure = replay.run(metrics, new Sink(step, new LogPositions(stored))).failure();
-      if (failure != null) {
-        throw ConnectorException.failed(failure);
-      }
-      return replay.rejections().count();
+    if (history == null) {
+      history = target.history(connection);
     }
+    NamespaceMetrics metrics = target.metrics(connection, replay.plan());
+    replay.requireMetric(metrics);
+    LogPositions positions = ImportMatcher.forUndo(history, replay);
+    replay.files().settle(metrics, positions, reading == Pass.DETECTED);
+    switch (reading) {
+      case POINT -> replay.files().assumeMark(DecimalMark.POINT);
+      case COMMA -> replay.files().assumeMark(DecimalMark.COMMA);
+      case DETECTED, STREAM -> {}
+    }
+    String failure = replay.run(metrics, positions, new Sink(step, metrics)).failure();
+    if (failure != null) {
+      throw ConnectorException.failed(failure);
+    }
+    return replay.rejections().count();
   }
 
   private static <T> T withCliErrors(Supplier<T> call) {
@@ -162,30 +161,12 @@ public final class ReplayUndo implements AutoCloseable {
     }
   }
 
-  private final class Sink implements IncrementSink {
-    private final LogPositions positions;
-    private final Step step;
-
-    Sink(Step step, LogPositions positions) {
-      this.positions = positions;
-      this.step = step;
-    }
+  private record Sink(Step step, NamespaceMetrics metrics) implements IncrementSink {
 
     @Override
-    public boolean tracksPositions() {
-      return true;
-    }
-
-    @Override
-    public boolean begin(InputFile file, Supplier<byte[]> head) {
-      return positions.begin(file, head);
-    }
-
-    @Override
-    public boolean record(InputRow row) {
-      Increments.requirePosition(row, source);
-      LogPositions.Position position = positions.next(row);
-      step.accept(position.part(), position.value(), Increments.of(row, null));
+    public boolean record(InputRow row, LogPositions.@Nullable Position position) {
+      Objects.requireNonNull(position);
+      step.accept(position.part(), position.value(), position.increment(row, metrics));
       return true;
     }
 
@@ -200,6 +181,7 @@ public final class ReplayUndo implements AutoCloseable {
 
   @Override
   public void close() {
+    connection.close();
     client.close();
   }
 }

@@ -1,38 +1,40 @@
 package org.tallyring.files;
 
-import java.io.ByteArrayInputStream;
+import static java.util.function.Predicate.not;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.CountedLines.Changed;
 import org.tallyring.files.CountedLines.Difference;
-import org.tallyring.files.CountedLines.Extended;
 import org.tallyring.files.CountedLines.Shorter;
-import org.tallyring.files.content.Content;
-import org.tallyring.files.content.TextEncoding;
+import org.tallyring.files.ImportMatcher.Input;
+import org.tallyring.files.LogPositions.Assignment;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.files.follow.RotatedFiles;
-import org.tallyring.mapping.LineSpan;
-import org.tallyring.mapping.RawRow;
-import org.tallyring.mapping.RowHandler;
 
 /**
- * Compares the files of an import with what their source has counted, before anything is recorded,
- * and decides which of them resume an earlier file. Not thread-safe.
- *
- * <p>A table, or JSON with times, is identified by its header and first row. Any other file is
- * identified by up to 64 KiB that it had at its first import. So are access logs, followed files,
- * files with event ids, and new files of one import that have the same first row.
+ * Ensures, before anything is recorded, that no row of an import would be lost or count twice. The
+ * rows that a file does not {@linkplain ImportMatcher resume} must not be those of another import
+ * into their metrics, or of another file of the command. Not thread-safe.
  *
  * <p>A file that ends before its last counted line is a conflict, unless the longer one is an input
  * too or its name is a rotated one. The counted part of a pipe is copied to a temporary file for
@@ -43,40 +45,47 @@ import org.tallyring.mapping.RowHandler;
  */
 final class SourceCheck {
 
-  private final String source;
-  private final Map<String, Set<Long>> stored;
-  private final Consumer<String> notes;
-  private final LogPositions positions;
+  /** Leaves room for other sources among the parts that a range stores. */
+  private static final int MAX_IMPORTS = 8_000;
 
-  /**
-   * A file, compared with the imported file that has the same start.
-   *
-   * @param part the part name of the imported file; null if there is none
-   * @param headName identifies all complete lines of the head
-   * @param rowName identifies the header and the first row; null if they do not identify the file
-   * @param header the bytes before the first row; null if the rows have no times
-   */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  private record Compared(
-      InputFile file,
-      Charset charset,
-      boolean accessLog,
-      @Nullable String part,
-      @Nullable Difference difference,
-      String headName,
-      @Nullable String rowName,
-      byte @Nullable [] header) {}
+  /** The length of a file whose rows are not lines. Its ordinals lie below it. */
+  private static final long WHOLE_FILE = 1L << 40;
+
+  private final ImportHistory history;
+  private final ReplayPlan plan;
+  private final Instant now;
+  private final Duration idHorizon;
+  private final boolean follows;
+  private final Consumer<String> notes;
+  private final ImportMatcher matcher;
+
+  /** The imports of regular files that this command begins. */
+  private final List<Assignment> begun = new ArrayList<>();
+
+  /** The first file of each import that this command resumes or begins. */
+  private final IdentityHashMap<FileImport, Input> given = new IdentityHashMap<>();
+
+  private final Set<Long> samples = new HashSet<>();
 
   /**
    * Creates a check.
    *
-   * @param stored the positions of the source, by part
+   * @param idHorizon how long the namespace deduplicates event ids
+   * @param follows whether the files are those of a followed log, which cannot overlap
    */
-  SourceCheck(String source, Map<String, Set<Long>> stored, Consumer<String> notes) {
-    this.source = source;
-    this.stored = stored;
+  SourceCheck(
+      ImportHistory history,
+      Replay replay,
+      Duration idHorizon,
+      boolean follows,
+      Consumer<String> notes) {
+    this.history = history;
+    this.plan = replay.plan();
+    this.now = replay.now();
+    this.idHorizon = idHorizon;
+    this.follows = follows;
     this.notes = notes;
-    positions = new LogPositions(stored);
+    matcher = new ImportMatcher(history, replay, plan.again());
   }
 
   /**
@@ -84,174 +93,256 @@ final class SourceCheck {
    *
    * @throws ConnectorException if rows would be lost or counted twice
    */
-  LogPositions check(Replay replay) {
-    boolean hasIds = replay.plan().columns().eventId() != null;
-    List<Compared> files = new ArrayList<>();
-    replay
-        .files()
-        .forEachFile(
-            (file, form, content) -> {
-              Charset charset = form.charset();
-              if (charset != null) {
-                files.add(compare(file, form, charset, content, hasIds));
-              }
-            });
-    Map<String, Compared> unchanged = new HashMap<>();
-    Map<String, Integer> sharingFirstRow = new HashMap<>();
-    for (Compared each : files) {
-      if (each.part != null && each.difference == null) {
-        unchanged.put(each.part, each);
-      }
-      if (each.rowName != null) {
-        sharingFirstRow.merge(each.rowName, 1, Integer::sum);
+  LogPositions check() {
+    history.all().forEach(each -> samples.addAll(each.name().sketch().samples()));
+    Map<InputFile, FileImport> resumed = new HashMap<>();
+    for (Input input : matcher.inputs()) {
+      FileImport found = matcher.resume(input, notes);
+      if (found != null) {
+        resumed.put(input.file(), found);
+        given.putIfAbsent(found, input);
       }
     }
-    Map<InputFile, Compared> added = new HashMap<>();
-    for (Compared each : files) {
-      if (each.part == null) {
-        added.put(each.file, each);
-        if (each.rowName != null && sharingFirstRow.getOrDefault(each.rowName, 0) == 1) {
-          positions.add(each.file, each.rowName);
+    for (Input input : matcher.inputs()) {
+      try {
+        check(input, resumed.get(input.file()));
+      } catch (IOException e) {
+        throw CheckedFiles.unreadable(input.file(), 0, e);
+      }
+    }
+    if (!history.isNamed() && !begun.isEmpty() && imports().count() > MAX_IMPORTS) {
+      throw ConnectorException.failed(
+          "a namespace remembers at most "
+              + MAX_IMPORTS
+              + " imported files. Nothing was counted. Import into another namespace, or from standard input, which is not remembered");
+    }
+    return matcher.positions();
+  }
+
+  private Stream<FileImport> imports() {
+    return Stream.concat(history.all().stream(), begun.stream().map(Assignment::to));
+  }
+
+  private void check(Input input, @Nullable FileImport stored) throws IOException {
+    if (matcher.beginsCopy(input)) {
+      begin(input, survey(input, 0, List.of()), /* sharesStart= */ false);
+      return;
+    }
+    List<FileImport> sameStart = new ArrayList<>(history.startingLike(input.start().head()));
+    FileImport own = stored == null ? continueBegun(input, sameStart) : stored;
+    if (stored != null
+        && !input.equals(given.get(stored))
+        && input.compare(stored.lines()) instanceof Changed changed) {
+      throw conflict(changed.describe(input.file().name()));
+    }
+    sameStart.remove(own);
+    FileSurvey survey = survey(input, own == null ? 0 : own.limit(), sameStart);
+    Set<String> metrics = survey.metrics();
+    Predicate<FileImport> isRival =
+        other -> !other.equals(own) && other.countsAny(metrics) && !areIdsRetained(other.name());
+    List<FileImport> repeated = sameStart.stream().filter(isRival.and(survey::repeats)).toList();
+    for (FileImport other : repeated) {
+      Difference difference = input.compare(other.lines());
+      if (difference == null) {
+        throw conflict(input.file().name() + " was already imported " + howItDiffers(other));
+      }
+      if (own == null && difference instanceof Shorter && isOlderVersion(input, other)) {
+        notes.accept(input.file().name() + " is skipped: a longer version of it was imported");
+        matcher.positions().skip(input.file());
+        return;
+      }
+      if (own == null && !isAnotherFile(input, survey, other)) {
+        throw conflict(difference.describe(input.file().name()));
+      }
+    }
+    List<FileImport> rivals = follows ? List.of() : imports().filter(isRival).toList();
+    rivals.forEach(other -> requireNoSamples(input, survey, other, own == null));
+    if (own == null) {
+      requireNoSegments(input, survey, rivals.stream().filter(not(sameStart::contains)));
+      begin(input, survey, !repeated.isEmpty());
+    } else {
+      own.reserve(survey.last());
+    }
+  }
+
+  /** Assigns a file that is a copy of an earlier input, or a longer version, to its import. */
+  private @Nullable FileImport continueBegun(Input input, List<FileImport> sameStart) {
+    for (Assignment earlier : begun) {
+      if (LogPart.startsWith(input.start().head(), earlier.to().name().file())) {
+        if (input.compare(earlier.to().lines()) == null) {
+          matcher.positions().assign(input.file(), earlier);
+          return earlier.to();
         }
-      } else if (isAnotherFile(each, unchanged.get(each.part))) {
-        added.put(each.file, each);
-        positions.add(each.file, each.headName);
-      } else {
-        resume(each, unchanged.containsKey(each.part));
+        sameStart.add(earlier.to());
       }
     }
-    // Event ids deduplicate an overlap, and a stream cannot be searched before it is counted.
-    if (!stored.isEmpty() && !added.isEmpty() && !hasIds) {
-      OverlapDetector overlaps = new OverlapDetector(stored);
-      replay
-          .files()
-          .forEachFile(
-              (file, form, content) -> {
-                Compared each = added.get(file);
-                if (each != null && file.isRegular()) {
-                  requireNoOverlap(each, content, overlaps);
-                }
-              });
-    }
-    return positions;
+    return null;
   }
 
-  private Compared compare(
-      InputFile file, FileForm form, Charset charset, Content content, boolean hasIds)
+  private FileSurvey survey(Input input, long from, List<FileImport> sameStart) throws IOException {
+    InputFile file = input.file();
+    // A stream may never end, so it is read only as far as another import has.
+    long end =
+        file.isRegular()
+            ? Long.MAX_VALUE
+            : sameStart.stream().mapToLong(FileImport::limit).max().orElse(0);
+    InputStream text = end == 0 ? null : file.readAhead();
+    try (RowSource rows = input.form().opener().open(text == null ? file.openHead() : text)) {
+      FileSurvey survey = new FileSurvey(plan, input.form(), rows, from, sameStart, samples);
+      try {
+        survey.read(text == null ? Long.MAX_VALUE : end);
+      } catch (IOException e) {
+        // The import counts the lines before the damage, and a repaired file resumes after them.
+        if (!input.form().hasLines()) {
+          throw e;
+        }
+      }
+      return survey;
+    }
+  }
+
+  /** Whether event ids deduplicate the rows that this import has in common with another. */
+  private boolean areIdsRetained(ImportName other) {
+    return plan.hasEventIds()
+        && Objects.equals(other.options(), plan.fingerprint())
+        && other.began() != null
+        && other.began() > now.minus(idHorizon).toEpochMilli();
+  }
+
+  /** The copy of a copytruncate lacks the lines that were written just before the truncation. */
+  private boolean isOlderVersion(Input input, FileImport longer) {
+    Input original = given.get(longer);
+    return matcher.fits(longer)
+        && !input.file().isFollowed()
+        && (original == null
+            ? RotatedFiles.hasRotatedName(input.file().name())
+            : LogPart.startsWith(original.start().head(), input.start().headName()));
+  }
+
+  /** Whether a file shares only its first row with that of another import. */
+  private boolean isAnotherFile(Input input, FileSurvey survey, FileImport other) {
+    Input original = given.get(other);
+    return (original != null && !original.start().headName().equals(input.start().headName()))
+        || isDatedApart(other)
+        || (!history.isNamed() && survey.isUnrelatedTo(other.name().sketch()));
+  }
+
+  /** Whether {@code --at} dates the rows of both imports, at different times. */
+  private boolean isDatedApart(FileImport other) {
+    Long at = plan.columns().rows().times().at();
+    Long otherAt = other.name().times().at();
+    return plan.columns().time() == null && at != null && otherAt != null && !at.equals(otherAt);
+  }
+
+  private void requireNoSamples(Input input, FileSurvey survey, FileImport other, boolean isNew) {
+    Input original = given.get(other);
+    String origin = original == null ? "a file that was imported before" : original.file().name();
+    if (isNew && !isDatedApart(other) && survey.hasRowsOf(other.name().sketch())) {
+      throw conflict(input.file().name() + " has the rows of " + origin);
+    }
+    requireNoOverlap(input, origin, survey.overlap(other.name().sketch()));
+  }
+
+  /** Searches for the last rows of the imports that have counted more than they have sketched. */
+  private void requireNoSegments(Input input, FileSurvey survey, Stream<FileImport> rivals)
       throws IOException {
-    byte[] head = content.head();
-    String part = LogPart.find(CountedLines.files(stored.keySet()), head).orElse(null);
-    boolean accessLog = form.format().isLog();
-    Difference difference = null;
-    InputStream text = part == null ? null : file.readAhead(content);
-    if (part != null && text != null) {
-      try (LineSource lines = FileFormatDetector.lineSource(text, charset)) {
-        difference = positions.counted(part).compare(lines, accessLog);
+    List<FileImport> grown =
+        rivals
+            .filter(other -> other.counted() > other.name().length())
+            .filter(other -> other.name().began() != null || !plan.hasEventIds())
+            .toList();
+    Charset charset = input.form().charset();
+    if (!grown.isEmpty() && charset != null && input.file().isRegular()) {
+      try (LineSource lines = FileFormatDetector.lineSource(input.file().open(), charset)) {
+        long line = new OverlapDetector(grown).find(lines, survey);
+        requireNoOverlap(input, "a file that was imported before", line);
       }
     }
-    FirstRow first = FirstRow.of(form, content);
-    // UTF-16 and UTF-32 are transcoded, so their line offsets are not offsets into the head.
-    boolean located = first.span.end() > 0 && !TextEncoding.isWide(charset);
-    // Logs are never reissued with corrections, and distinct logs can start with the same line.
-    boolean mayBeReissued =
-        !accessLog && !file.isFollowed() && !hasIds && (first.timed || form.format().isTable());
-    return new Compared(
-        file,
-        charset,
-        accessLog,
-        part,
-        difference,
-        LogPart.nameOfHead(head, first.span.end()),
-        located && mayBeReissued ? LogPart.name(head, (int) first.span.end()) : null,
-        first.timed ? Arrays.copyOf(head, located ? (int) first.span.start() : 0) : null);
   }
 
-  /** Whether a file shares only its first row with the imported one, which is also an input. */
-  private static boolean isAnotherFile(Compared file, @Nullable Compared original) {
-    return file.difference != null
-        && original != null
-        && !original.headName.equals(file.headName)
-        && !(file.difference instanceof Shorter && startsWith(original.file, file.headName));
-  }
-
-  private static boolean startsWith(InputFile file, String name) {
-    return file.isRegular() && LogPart.find(List.of(name), file.head()).isPresent();
-  }
-
-  private void resume(Compared each, boolean originalIsGiven) {
-    String name = each.file.name();
-    if (each.difference instanceof Changed changed) {
+  private void requireNoOverlap(Input input, String origin, long line) {
+    if (line > 0) {
       throw conflict(
-          name
-              + " has changed since it was imported, "
-              + (changed.firstLine() == changed.lastLine()
-                  ? "in line "
-                  : "between lines " + changed.firstLine() + " and ")
-              + changed.lastLine());
-    }
-    if (each.difference instanceof Extended extended) {
-      String what =
-          "%s:%d was counted as '%s', and has grown since"
-              .formatted(name, extended.line(), extended.counted());
-      if (!each.accessLog) {
-        throw conflict(what);
-      }
-      notes.accept(what + ". It is not counted again");
-    }
-    if (each.difference instanceof Shorter) {
-      // The copy of a copytruncate lacks the lines that were written just before the truncation.
-      if (each.file.isFollowed() || !(originalIsGiven || RotatedFiles.hasRotatedName(name))) {
-        throw conflict(name + " is shorter than when it was imported");
-      }
-      notes.accept(name + " is skipped: a longer version of it was imported");
-      positions.skip(each.file);
+          "%s overlaps %s: line %d is in both".formatted(input.file().name(), origin, line));
     }
   }
 
-  private void requireNoOverlap(Compared each, Content content, OverlapDetector overlaps)
-      throws IOException {
-    OptionalLong line =
-        overlaps.find(FileFormatDetector.lineSource(content.in(), each.charset), each.header);
-    if (line.isPresent()) {
-      throw conflict(
-          each.file.name()
-              + " overlaps a file that was imported before: line "
-              + line.getAsLong()
-              + " is already counted");
+  /**
+   * Begins the import of a new file.
+   *
+   * @param sharesStart whether another file has its first row, which then does not identify it
+   */
+  private void begin(Input input, FileSurvey survey, boolean sharesStart) {
+    String rowName = sharesStart ? null : input.start().rowName();
+    if (!input.file().isRegular()) {
+      // The name of a stream must not depend on how much of it has arrived.
+      if (rowName != null) {
+        FileImport stream = matcher.begin(rowName, input.index(), null, 0, RowSketch.NONE);
+        matcher.positions().assign(input.file(), new Assignment(stream));
+      }
+      return;
     }
+    // Two commands that start together must choose the same name, unless both are to count.
+    Instant began = plan.again() ? now : now.truncatedTo(ChronoUnit.MINUTES);
+    FileImport added =
+        matcher.begin(
+            Objects.requireNonNullElse(rowName, input.start().headName()),
+            input.index(),
+            survey.hasUntimedRows() || plan.hasEventIds() || plan.again()
+                ? began.toEpochMilli()
+                : null,
+            input.form().hasLines() ? survey.last().end() : WHOLE_FILE,
+            survey.sketch());
+    Assignment assignment = new Assignment(added);
+    matcher.positions().assign(input.file(), assignment);
+    if (!survey.isEmpty()) {
+      added.metrics().addAll(survey.metrics());
+      added.reserve(survey.last());
+      begun.add(assignment);
+      given.put(added, input);
+      samples.addAll(added.name().sketch().samples());
+    }
+  }
+
+  /**
+   * Fails if another command has imported one of the new files since the check. Their names differ
+   * only if the file has grown between their checks, or has no times and a minute has ended.
+   *
+   * @param later queries the imports again
+   */
+  void requireNoRace(Supplier<ImportHistory> later) {
+    if (begun.isEmpty() || plan.hasEventIds() || plan.again()) {
+      return;
+    }
+    Set<String> known = imports().map(each -> each.name().text()).collect(Collectors.toSet());
+    for (FileImport other : later.get().all()) {
+      if (!known.contains(other.name().text()) && other.name().copy() == 0 && matcher.fits(other)) {
+        for (Assignment own : begun) {
+          Input input = Objects.requireNonNull(given.get(own.to()));
+          if (other.name().file().equals(own.to().name().file())
+              && input.compare(other.lines()) == null) {
+            throw ConnectorException.failed(
+                "another command has imported %s at the same time, so its rows have counted twice. Run this command once with --undo"
+                    .formatted(input.file().name()));
+          }
+        }
+      }
+    }
+  }
+
+  private String howItDiffers(FileImport other) {
+    if (!other.source().equals(history.source())) {
+      return history.isNamed() ? "without --source" : "with --source " + other.source();
+    }
+    return Objects.equals(other.name().options(), plan.fingerprint())
+        ? "with another --start, --end or --at"
+        : "with other options";
   }
 
   private ConnectorException conflict(String what) {
     return ConnectorException.failed(
-        "source "
-            + source
-            + ": "
+        (history.isNamed() ? "source " + history.source() + ": " : "")
             + what
-            + ". Nothing was counted from it. To replace the earlier import, run this command with --undo on a copy of the earlier file, or delete the metric or the namespace; then import again. To add rows, import a file that has only the new ones. If all rows are new events, use another --source");
-  }
-
-  /** Finds the first row in the head of a file. */
-  private static final class FirstRow implements RowHandler {
-    private LineSpan span = LineSpan.NONE;
-    private boolean found;
-    private boolean timed;
-
-    static FirstRow of(FileForm form, Content content) throws IOException {
-      FirstRow first = new FirstRow();
-      try (RowSource rows =
-          form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
-        rows.begin(first);
-        while (!first.found && rows.readNext(first)) {
-          first.span = first.found ? rows.span() : LineSpan.NONE;
-        }
-      }
-      return first;
-    }
-
-    @Override
-    public void row(RawRow row) {
-      found = true;
-      timed = row.time() != null;
-    }
+            + ". Nothing was counted. To replace the earlier import, repeat its command with --undo on the original file, or delete the metric; then import again. To add rows, import only the new ones, for example with --start or --end. If all rows are new events, add --again");
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -40,27 +41,40 @@ final class WorkbookRows implements RowSource {
   }
 
   /**
-   * Finds the first sheet that has the given columns.
+   * Finds the sheet that has rows with the given columns.
    *
    * @param names the candidate sheets; at least one
    * @throws MappingException if none has them, with the error for the first non-empty sheet
+   * @throws ConnectorException if several have them
    */
-  static String find(Path workbook, List<String> names, InputColumns columns) throws IOException {
+  static String find(Path workbook, String file, List<String> names, ReplayPlan plan)
+      throws IOException {
     RuntimeException missing = null;
+    List<String> withColumns = new ArrayList<>();
+    List<String> withRows = new ArrayList<>();
     for (String name : names) {
-      try (WorkbookRows rows = new WorkbookRows(Worksheet.open(workbook, name), columns, true)) {
+      try (WorkbookRows rows =
+          new WorkbookRows(Worksheet.open(workbook, name), plan.columns(), plan.header())) {
         rows.begin(RowHandler.NONE);
         if (rows.names != null) {
-          return name;
+          withColumns.add(name);
+        }
+        if (rows.readNext(RowHandler.NONE)) {
+          withRows.add(name);
         }
       } catch (ConnectorException | MappingException e) {
         missing = missing == null ? e : missing;
       }
     }
-    if (missing != null) {
+    if (withRows.size() > 1) {
+      throw ConnectorException.invalid(
+          "%s has the columns in several sheets: %s. Import each one that should count with --sheet"
+              .formatted(file, String.join(", ", withRows)));
+    }
+    if (withColumns.isEmpty() && missing != null) {
       throw missing;
     }
-    return names.get(0);
+    return Iterables.getFirst(Iterables.concat(withRows, withColumns), names.get(0));
   }
 
   @Override

@@ -1,9 +1,12 @@
 package org.tallyring.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,13 +16,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
@@ -35,8 +40,13 @@ import org.tallyring.files.content.Content;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.InputRow;
+import org.tallyring.mapping.MappingOptions;
+import org.tallyring.mapping.RowOptions;
+import org.tallyring.mapping.RowTimes;
 import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePosition;
 
 /** Imports files that change between runs into eight ranges that deduplicate by position. */
 final class SourceCheckTest {
@@ -46,12 +56,20 @@ final class SourceCheckTest {
 
   @TempDir Path directory;
 
-  /** The highest position, by part and range. */
-  private final Map<String, Map<Integer, Long>> ranges = new HashMap<>();
+  private record Slot(String source, String part, String metric, int range) {}
+
+  /** The highest position of each range. */
+  private final Map<Slot, Long> ranges = new HashMap<>();
 
   private final List<String> notes = new ArrayList<>();
   private InputColumns columns = columns("k", "t");
+  private @Nullable String source = "s";
+  private @Nullable String metric;
+  private long fingerprint;
+  private boolean again;
+  private Instant now = Instant.parse("2026-04-01T00:00:30Z");
   private long counted;
+  private @Nullable SourceCheck check;
 
   @ParameterizedTest
   @CsvSource({"UTF-8,LF", "UTF-8,CRLF", "UTF-8,CR", "UTF-16LE,CRLF", "UTF-16BE,LF"})
@@ -129,7 +147,7 @@ final class SourceCheckTest {
 
     assertConflict(() -> replay(HEADER + rows(20, 600)), "overlaps");
     assertConflict(() -> replay(HEADER + rows(0, 200) + rows(220, 600)), "has changed");
-    assertConflict(() -> replay(HEADER + rows(500, 600) + rows(0, 480)), "line 102 is already");
+    assertConflict(() -> replay(HEADER + rows(500, 600) + rows(0, 480)), "is in both");
     assertConflict(() -> replay(HEADER + rows(0, 400)), "is shorter");
     assertThat(replay(HEADER + rows(500, 600))).isEqualTo(100);
   }
@@ -165,12 +183,211 @@ final class SourceCheckTest {
 
     ranges.clear();
     replay(a);
-    assertConflict(() -> replay(b, a), "line 2 is already counted");
-
-    // Without a time, an equal row need not be the same event.
-    columns = columns("k", null);
+    assertConflict(() -> replay(b), "has changed");
     assertThat(replay(b, a)).isEqualTo(31);
     assertThat(replay(b, a)).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"s,t,2", "s,t,3", "s,t,5000", "s,,3", "s,,5000", ",t,3", ",,3", ",,5000"})
+  void aCorrectedFirstRowIsAConflict(@Nullable String name, @Nullable String time, int rows)
+      throws IOException {
+    source = name;
+    columns = columns("k", time);
+    replay(HEADER + rows(0, rows));
+    String corrected = HEADER + row(0).replace(",1\n", ",2\n");
+
+    assertConflict(() -> replay(corrected + rows(1, rows)), "has the rows of a file");
+  }
+
+  /** One key leaves one position, which says nothing about the rows before it. */
+  @ParameterizedTest
+  @CsvSource({"1,201", "10,210", "150,350", "199,400", "-150,50", "-199,1", "60,100"})
+  void aShiftedDownloadIsAConflictInEitherOrder(int from, int to) throws IOException {
+    for (boolean descending : List.of(false, true)) {
+      ranges.clear();
+      replay(days(0, 200, descending));
+
+      assertConflict(() -> replay(days(from, to, descending)), "overlaps");
+      assertThat(replay(days(200, 400, descending))).isEqualTo(200);
+      assertThat(replay(days(-200, 0, descending))).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void aShiftedDownloadWithoutTimesIsAConflict() throws IOException {
+    source = null;
+    columns = columns("k", null);
+    List<String> keys = keys(1, 3_000, 50);
+    replay("k\n" + String.join("", keys.subList(0, 2_000)));
+
+    assertConflict(() -> replay("k\n" + String.join("", keys.subList(1_400, 3_000))), "overlaps");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4,300", "20,2000", "500,2000"})
+  void unrelatedFilesWithTheSameFirstRowAllCount(int products, int rows) throws IOException {
+    source = null;
+    columns = columns("k", null);
+    for (int seed = 0; seed < 10; seed++) {
+      String text = "k\nkey-0\n" + String.join("", keys(seed, rows, products));
+
+      assertThat(replay(text)).isEqualTo(rows + 1);
+      assertThat(replay(text)).isZero();
+    }
+  }
+
+  @Test
+  void aSortedCopyIsAConflict() throws IOException {
+    columns = columns("k", null);
+    replay("k\nb\nc\na\nc\n");
+
+    assertConflict(() -> replay("k\na\nb\nc\nc\n"), "has the rows of");
+  }
+
+  @Test
+  void eachPeriodOfAFileCountsOnce() throws IOException {
+    String text = HEADER + rows(0, 300);
+    select(200, null);
+    assertThat(replay(text)).isEqualTo(100);
+
+    select(null, null);
+    assertConflict(() -> replay(text), "with another --start, --end or --at");
+    select(100, 201);
+    assertConflict(() -> replay(pipe(text)), "with another --start, --end or --at");
+
+    select(null, 200);
+    assertThat(replay(text)).isEqualTo(200);
+    assertThat(replay(text)).isZero();
+    select(200, null);
+    assertThat(replay(text + rows(300, 310))).isEqualTo(10);
+  }
+
+  @Test
+  void aPeriodCanSelectTheNewRowsOfAnOverlappingDownload() throws IOException {
+    replay(HEADER + rows(0, 200));
+    replay(HEADER + rows(0, 300));
+
+    select(300, null);
+    assertThat(replay(HEADER + rows(100, 400))).isEqualTo(100);
+  }
+
+  @Test
+  void otherOptionsApplyOnlyToOtherRowsOrMetrics() throws IOException {
+    replay(HEADER + rows(0, 100));
+
+    fingerprint = 1;
+    assertConflict(() -> replay(HEADER + rows(0, 150)), "with other options");
+    select(100, null);
+    assertThat(replay(HEADER + rows(0, 150))).isEqualTo(50);
+
+    fingerprint = 2;
+    metric = "views";
+    select(null, null);
+    assertThat(replay(HEADER + rows(0, 150))).isEqualTo(150);
+  }
+
+  @Test
+  void reportsThatAnOptionDatesAreSeparate() throws IOException {
+    columns = columns("k", null);
+    dateAt(0);
+    replay("k,n\na,1\nb,2\nc,3\n");
+
+    dateAt(86_400);
+    assertConflict(() -> replay("k,n\na,1\nb,2\nc,3\n"), "with another --start, --end or --at");
+    assertThat(replay("k,n\na,1\nb,2\nc,4\n")).isEqualTo(3);
+  }
+
+  @Test
+  void theDefaultSourceIsComparedWithNamedOnes() throws IOException {
+    replay(HEADER + rows(0, 50));
+    source = "t";
+    assertThat(replay(HEADER + rows(0, 50))).isEqualTo(50);
+
+    source = null;
+    assertConflict(() -> replay(HEADER + rows(0, 60)), "already imported with --source");
+    assertThat(replay(HEADER + rows(50, 60))).isEqualTo(10);
+    assertThat(replay(pipe(HEADER + rows(50, 60)))).as("a pipe is not remembered").isEqualTo(10);
+
+    source = "s";
+    assertConflict(() -> replay(HEADER + rows(50, 60)), "already imported without --source");
+  }
+
+  @Test
+  void theFilesOfOneCommandAreComparedWithEachOther() throws IOException {
+    source = null;
+    InputFile a = file("a.csv", HEADER + rows(0, 100));
+
+    assertConflict(() -> replay(a, file("b.csv", HEADER + rows(50, 150))), "a.csv: line");
+    assertThat(replay(a, gzip(HEADER + rows(0, 100)))).isEqualTo(100);
+    assertConflict(
+        () ->
+            replay(
+                file("b.csv", HEADER + rows(0, 110)),
+                file("c.csv", HEADER + rows(0, 100) + rows(200, 220))),
+        "has changed");
+  }
+
+  @Test
+  void anInterruptedCopyResumesInEveryFile() throws IOException {
+    InputFile a = file("a.csv", HEADER + rows(0, 10));
+    InputFile b = file("b.csv", HEADER + rows(10, 30));
+    replay(a, b);
+    Set<Slot> first = Set.copyOf(ranges.keySet());
+
+    again = true;
+    assertThat(replay(a, b)).isEqualTo(30);
+    String partOfB = LogPart.name((HEADER + row(10)).getBytes(UTF_8), (HEADER + row(10)).length());
+    ranges.keySet().removeIf(slot -> !first.contains(slot) && slot.part.startsWith(partOfB));
+
+    again = false;
+    assertThat(replay(a, b)).isEqualTo(20);
+    assertThat(replay(a, b)).isZero();
+    assertConflict(() -> replay(HEADER + rows(0, 9) + row(40)), "has changed");
+  }
+
+  @Test
+  void eventIdsPermitAnOverlapOnlyWhileTheyAreRetained() throws IOException {
+    columns =
+        MappingOptions.parse(
+            Map.of("key", List.of("k"), "time", List.of("t"), "event_id", List.of("t")),
+            name -> name);
+    replay(HEADER + rows(0, 100));
+
+    now = now.plus(Duration.ofHours(23));
+    assertThat(replay(HEADER + rows(50, 150))).as("sent for deduplication").isEqualTo(100);
+    now = now.plus(Duration.ofHours(2));
+    assertConflict(() -> replay(HEADER + rows(20, 170)), "overlaps");
+    assertThat(replay(HEADER + rows(100, 200))).isEqualTo(100);
+  }
+
+  @Test
+  void aJsonDocumentResumesAndCountsNothingIfItIsDamaged() throws IOException {
+    String element = "{\"k\":\"key-%d\",\n\"t\":\"2026-03-%1$02dT00:00:00Z\"}";
+    List<String> all = IntStream.range(1, 21).mapToObj(element::formatted).toList();
+
+    assertConflict(() -> replay("[" + String.join(",", all)), "cannot read");
+    assertThat(replay(all.subList(0, 15).toString())).isEqualTo(15);
+    assertThat(replay(all.subList(0, 15).toString())).isZero();
+    assertConflict(() -> replay(all.toString()), "overlaps");
+  }
+
+  @Test
+  void twoCommandsThatStartTogetherCountOnceOrFail() throws IOException {
+    columns = columns("k", null);
+    replay("k\na\nb\n");
+    Map<Slot, Long> first = Map.copyOf(ranges);
+
+    ranges.clear();
+    now = now.plusSeconds(20);
+    replay("k\na\nb\n");
+    assertThat(ranges).isEqualTo(first);
+
+    ranges.clear();
+    now = now.plusSeconds(20);
+    replay("k\na\nb\n");
+    ranges.putAll(first);
+    assertConflict(() -> requireNonNull(check).requireNoRace(this::history), "at the same time");
   }
 
   @Test
@@ -200,23 +417,27 @@ final class SourceCheckTest {
   void aLogWithLegacyPositionsResumesAndGainsAChecksum() throws IOException {
     columns = columns(null, null);
     byte[] old = requests(0, 2).getBytes(UTF_8);
-    Map<Integer, Long> legacy =
-        Map.of(
-            range("/0"), (long) requests(0, 1).length() << 20,
-            range("/1"), (long) old.length << 20);
     String part = LogPart.name(old, old.length);
-    ranges.put(part, new HashMap<>(legacy));
+    Map<Slot, Long> legacy =
+        Map.of(
+            new Slot("s", part, "get", range("/0")), (long) requests(0, 1).length() << 20,
+            new Slot("s", part, "get", range("/1")), (long) old.length << 20);
+    ranges.putAll(legacy);
 
     assertThat(replay(requests(0, 3).strip())).isEqualTo(1);
     assertThat(replay(requests(0, 40))).isEqualTo(37);
-    assertThat(ranges.get(part)).as("for an undo").isEqualTo(legacy);
+    assertThat(Maps.filterKeys(ranges, slot -> slot.part.equals(part)))
+        .as("for an undo")
+        .isEqualTo(legacy);
     assertConflict(() -> replay(requests(0, 10) + requests(11, 50)), "has changed");
   }
 
   @Test
   void aTableWhosePartHasNoDialectIsNotResumed() {
     byte[] old = (HEADER + row(0)).getBytes(UTF_8);
-    ranges.put(LogPart.name(old, old.length), Map.of(range("key-0"), (long) old.length << 20));
+    ranges.put(
+        new Slot("s", LogPart.name(old, old.length), "clicks", range("key-0")),
+        (long) old.length << 20);
 
     assertConflict(() -> replay(HEADER + rows(0, 3)), "with tally 0.9.0");
   }
@@ -233,6 +454,34 @@ final class SourceCheckTest {
 
   private static String rows(int from, int to) {
     return IntStream.range(from, to).mapToObj(SourceCheckTest::row).collect(Collectors.joining());
+  }
+
+  private static String days(int from, int to, boolean descending) {
+    List<String> days =
+        IntStream.range(from, to)
+            .mapToObj(day -> "lamp," + LocalDate.of(2024, 6, 1).plusDays(day) + ",1\n")
+            .toList();
+    return HEADER + String.join("", descending ? Lists.reverse(days) : days);
+  }
+
+  private static List<String> keys(int seed, int rows, int products) {
+    return new Random(seed).ints(rows, 0, products).mapToObj(i -> "key-" + i + "\n").toList();
+  }
+
+  private void select(@Nullable Integer start, @Nullable Integer end) {
+    setTimes(new RowTimes(null, millis(start), millis(end), false));
+  }
+
+  private void dateAt(int second) {
+    setTimes(new RowTimes(millis(second), null, null, false));
+  }
+
+  private void setTimes(RowTimes times) {
+    columns = columns.with(new RowOptions(List.of(), List.of(), null, false, false, false, times));
+  }
+
+  private static @Nullable Long millis(@Nullable Integer second) {
+    return second == null ? null : START.plusSeconds(second).toEpochMilli();
   }
 
   private static String requests(int from, int to) {
@@ -288,53 +537,78 @@ final class SourceCheckTest {
   private long replay(InputFile... files) {
     Rejections rejections = new Rejections(line -> {});
     ReplayPlan plan =
-        ReplayPlan.of(
+        new ReplayPlan(
+            /* format= */ null,
             columns,
+            /* delimiter= */ null,
+            /* header= */ true,
             /* timeFormat= */ null,
             /* timeZone= */ null,
-            /* metric= */ null,
-            NewMetrics.DEFAULT);
-    Replay replay = new Replay(plan, rejections, Progress.SILENT, Instant.now(), notes::add);
+            metric,
+            /* charset= */ null,
+            /* sheet= */ null,
+            /* logFormat= */ null,
+            /* exactKeys= */ false,
+            /* quoting= */ null,
+            /* totalRows= */ null,
+            NewMetrics.DEFAULT,
+            fingerprint,
+            again);
+    Replay replay = new Replay(plan, rejections, Progress.SILENT, now, notes::add);
     replay.check(List.of(files));
-    Map<String, Set<Long>> stored = new HashMap<>();
-    ranges.forEach((part, positions) -> stored.put(part, Set.copyOf(positions.values())));
-    LogPositions positions = new SourceCheck("s", stored, notes::add).check(replay);
+    check =
+        new SourceCheck(history(), replay, Duration.ofDays(1), /* follows= */ false, notes::add);
+    LogPositions positions = check.check();
     long before = counted;
     NamespaceMetrics metrics =
         new NamespaceMetrics(
             NamespaceDefinition.getDefaultInstance(),
             List.of(),
-            metric -> MetricDefinition.getDefaultInstance());
+            name -> MetricDefinition.getDefaultInstance());
     replay.files().settle(metrics, positions, /* detectsMarks= */ true);
-    assertThat(replay.run(metrics, new Sink(positions)).failure()).isNull();
+    assertThat(replay.run(metrics, positions, new Sink()).failure()).isNull();
     assertThat(rejections.count()).isZero();
     return counted - before;
   }
 
+  private ImportHistory history() {
+    return new ImportHistory(
+        source,
+        request ->
+            ranges.entrySet().stream()
+                .map(
+                    each -> {
+                      Slot slot = each.getKey();
+                      return SourcePosition.newBuilder()
+                          .setOtherSource(
+                              slot.source.equals(request.getSource()) ? "" : slot.source)
+                          .setPart(slot.part)
+                          .setPosition(each.getValue())
+                          .addByMetric(
+                              MetricPosition.newBuilder()
+                                  .setMetric(slot.metric)
+                                  .setPosition(each.getValue()))
+                          .build();
+                    })
+                .toList());
+  }
+
   private final class Sink implements IncrementSink {
-    private final LogPositions positions;
-
-    Sink(LogPositions positions) {
-      this.positions = positions;
-    }
 
     @Override
-    public boolean tracksPositions() {
-      return true;
-    }
-
-    @Override
-    public boolean begin(InputFile file, Supplier<byte[]> head) {
-      return positions.begin(file, head);
-    }
-
-    @Override
-    public boolean record(InputRow row) {
-      LogPositions.Position position = positions.next(row);
-      Map<Integer, Long> part = ranges.computeIfAbsent(position.part(), absent -> new HashMap<>());
-      int range = range(new String(row.key(), UTF_8));
-      if (position.value() > part.getOrDefault(range, -1L)) {
-        part.put(range, position.value());
+    public boolean record(InputRow row, LogPositions.@Nullable Position position) {
+      if (position == null) {
+        counted++;
+        return true;
+      }
+      Slot slot =
+          new Slot(
+              position.source(),
+              position.part(),
+              row.amounts().get(0).metric(),
+              range(new String(row.key(), UTF_8)));
+      if (position.value() > ranges.getOrDefault(slot, -1L)) {
+        ranges.put(slot, position.value());
         counted++;
       }
       return true;

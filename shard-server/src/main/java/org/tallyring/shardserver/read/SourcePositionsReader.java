@@ -1,19 +1,31 @@
 package org.tallyring.shardserver.read;
 
+import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.ByteString;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.topology.name.KeyRules;
 
 /** Reads the counted positions of a source from the local ranges and all peers. */
 public final class SourcePositionsReader {
+
+  /** The positions that an abridged response may have in full. They take a few megabytes. */
+  private static final int MAX_UNABRIDGED = 10_000;
 
   private final ShardFanOut fanOut;
   private final NamespaceDirectory namespaces;
@@ -49,8 +61,7 @@ public final class SourcePositionsReader {
                     ids,
                     (rangeId, engine) ->
                         GetSourcePositionsResponse.newBuilder()
-                            .addAllPositions(
-                                engine.reads().sourcePositions(uid, request.getSource()))
+                            .addAllPositions(engine.reads().sourcePositions(uid, request))
                             .build()),
             CounterServiceGrpc.getGetSourcePositionsMethod(),
             ranges ->
@@ -73,8 +84,33 @@ public final class SourcePositionsReader {
               } else if (found.ranges().size() < all.size()) {
                 throw ShardFanOut.incomplete(found.ranges().size(), all.size());
               }
-              found.responses().forEach(part -> response.addAllPositions(part.getPositionsList()));
-              return response.build();
+              List<SourcePosition> positions =
+                  found.responses().stream()
+                      .flatMap(part -> part.getPositionsList().stream())
+                      .toList();
+              boolean abridges = request.getAbridged() && positions.size() > MAX_UNABRIDGED;
+              return response.addAllPositions(abridges ? furthest(positions) : positions).build();
             });
+  }
+
+  /**
+   * The positions of the ranges that are furthest in a part, for some metric or after a restore.
+   */
+  static Set<SourcePosition> furthest(List<SourcePosition> positions) {
+    record Key(String source, String part, @Nullable String metric) {}
+    record Furthest(SourcePosition range, long position) {}
+    Map<Key, Furthest> found = new LinkedHashMap<>();
+    for (SourcePosition range : positions) {
+      BiConsumer<@Nullable String, Long> offer =
+          (metric, position) ->
+              found.merge(
+                  new Key(range.getOtherSource(), range.getPart(), metric),
+                  new Furthest(range, position),
+                  BinaryOperator.maxBy(Comparator.comparingLong(Furthest::position)));
+      offer.accept(null, range.getPosition());
+      range.getRestoredPositionsList().forEach(position -> offer.accept(null, position));
+      range.getByMetricList().forEach(each -> offer.accept(each.getMetric(), each.getPosition()));
+    }
+    return found.values().stream().map(Furthest::range).collect(ImmutableSet.toImmutableSet());
   }
 }

@@ -233,8 +233,9 @@ final class IngestRoleIT {
     String file =
         Files.writeString(processes.directory().resolve("clicks.csv"), "sku,n\ncli,2\n").toString();
 
-    assertThat(List.of(tally("record", "cli"), tally("replay", "--key=sku", "--delta=n", file)))
-        .allMatch(outcome -> outcome.exitCode() == 0);
+    tally("record", "cli").assertSuccess();
+    assertThat(tally("replay", "--key=sku", "--delta=n", file).assertSuccess().stderr())
+        .contains("without the role write:shop, the import is not remembered");
     assertThat(
             List.of(
                 tally("record", "cli", "--returning=count"),

@@ -38,21 +38,6 @@ final class UndoIT {
 
   private final Standalone cluster = Standalone.shared(processes);
 
-  /** A condition on another field of the list counts each element, as 0.7.0 did without one. */
-  @Test
-  void anImportThatCountedEachLabelOfAListIsUndone() throws IOException {
-    Path file =
-        Files.writeString(
-            processes.directory().resolve("tagged.jsonl"),
-            "{\"time\":\"2026-03-01T10:00:00Z\",\"product\":\"lamp\",\"tags\":[{\"name\":\"a\",\"on\":1},{\"name\":\"b\",\"on\":1}]}\n");
-    Tenant shop = new Tenant(cluster).create("'metrics':[{'name':'clicks','labels':['tag']}]");
-    String replay =
-        "replay " + file + " --source shop --key product --time time --label tag=tags.name";
-    assertThat(shop.run(replay + " --where tags.on=1").lastLine()).startsWith("recorded 2");
-
-    assertThat(shop.run(replay + " --undo").lastLine()).isEqualTo("undone 2");
-  }
-
   @Test
   void aFileIsImportedAgainWithAnotherColumn() throws IOException {
     Path file =
@@ -97,7 +82,8 @@ final class UndoIT {
 
     Tally.Outcome rejected = tally.replay(second, "restated", options.split(" "));
     assertThat(rejected.exitCode()).isEqualTo(1);
-    assertThat(rejected.stderr()).contains("second.csv has changed", "--undo");
+    assertThat(rejected.stderr())
+        .contains("second.csv starts like a file", "has changed", "--undo");
 
     tally.replay(first, "restated", (options + " --undo").split(" "));
     tally.replay(second, "restated", options.split(" "));

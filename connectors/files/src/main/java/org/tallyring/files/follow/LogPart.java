@@ -2,10 +2,9 @@ package org.tallyring.files.follow;
 
 import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HexFormat;
-import java.util.Optional;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Identifies the files of a log by their first bytes, which survive growth, renaming and
@@ -18,14 +17,23 @@ public final class LogPart {
   private LogPart() {}
 
   /**
-   * Finds the known part with the longest prefix that matches a file.
+   * Finds the known parts whose prefixes match a file.
    *
    * @param head the start of the file; at least as long as when it was first read
    */
-  public static Optional<String> find(Collection<String> known, byte[] head) {
+  public static List<String> findAll(Set<String> known, byte[] head) {
     return known.stream()
-        .filter(part -> lengthOf(part) <= head.length && part.equals(name(head, lengthOf(part))))
-        .max(Comparator.comparingInt(LogPart::lengthOf));
+        .map(LogPart::lengthOf)
+        .distinct()
+        .filter(length -> length <= head.length)
+        .map(length -> name(head, length))
+        .filter(known::contains)
+        .toList();
+  }
+
+  /** Whether the start of a file has the prefix that a part is named for. */
+  public static boolean startsWith(byte[] head, String part) {
+    return !findAll(Set.of(part), head).isEmpty();
   }
 
   /** The part name for the first {@code length} bytes. */
@@ -45,7 +53,7 @@ public final class LogPart {
   }
 
   /** The prefix length in a part name; {@link Integer#MAX_VALUE} if it has none. */
-  public static int lengthOf(String part) {
+  private static int lengthOf(String part) {
     int dash = part.indexOf('-');
     try {
       return dash < 0 ? Integer.MAX_VALUE : Integer.parseInt(part, 0, dash, 10);

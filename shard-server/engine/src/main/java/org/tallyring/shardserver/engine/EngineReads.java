@@ -10,6 +10,7 @@ import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.SourceReset;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RowCount;
@@ -102,11 +103,12 @@ public final class EngineReads {
   /**
    * For each part of a source, the position up to which all keys of this range have been counted.
    */
-  public List<SourcePosition> sourcePositions(long namespaceUid, String source) {
+  public List<SourcePosition> sourcePositions(
+      long namespaceUid, GetSourcePositionsRequest request) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null
         ? List.of()
-        : namespace.sourcePositions(source).stream()
+        : namespace.sourcePositions(request).stream()
             .map(position -> position.setRangeId(state.rangeId).build())
             .toList();
   }

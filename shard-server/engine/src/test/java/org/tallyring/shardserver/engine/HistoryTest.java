@@ -29,6 +29,7 @@ import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.FixedWindow;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
@@ -505,7 +506,11 @@ class HistoryTest {
 
     RangeEngine restored = cluster.restored(1, definition, Batches.NOON).owner(0).engine;
 
-    assertThat(restored.reads().sourcePositions(Batches.UID, "log"))
+    assertThat(
+            restored
+                .reads()
+                .sourcePositions(
+                    Batches.UID, GetSourcePositionsRequest.newBuilder().setSource("log").build()))
         .singleElement()
         .satisfies(
             position -> {

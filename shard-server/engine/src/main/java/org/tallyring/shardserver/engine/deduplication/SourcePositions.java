@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.SourceOrigin;
 import org.tallyring.proto.v1.SourcePosition;
@@ -159,22 +160,28 @@ public final class SourcePositions {
   }
 
   /**
-   * The positions of a source that hold for all keys of the range, and the restored ones.
+   * The requested positions that hold for all keys of the range, and the restored ones.
    *
    * @param metrics those to list separately
    */
-  public List<SourcePosition.Builder> positions(String source, List<String> metrics) {
+  public List<SourcePosition.Builder> positions(
+      GetSourcePositionsRequest request, List<String> metrics) {
     List<SourcePosition.Builder> positions = new ArrayList<>();
     parts.forEach(
         (part, byMetric) -> {
+          boolean isOther = !part.source.equals(request.getSource());
+          if ((isOther && !request.getAllSources())
+              || !part.part.startsWith(request.getPartPrefix())) {
+            return;
+          }
           long highest =
               byMetric.values().stream().mapToLong(PartPosition::ofAllKeys).max().orElse(NOTHING);
           List<Long> restored =
               byMetric.values().stream().flatMap(each -> each.restored().stream()).toList();
-          if (part.source.equals(source) && (highest != NOTHING || !restored.isEmpty())) {
+          if (highest != NOTHING || !restored.isEmpty()) {
             SourcePosition.Builder position =
                 SourcePosition.newBuilder().setPart(part.part).setPosition(highest);
-            position.addAllRestoredPositions(restored);
+            position.addAllRestoredPositions(restored).setOtherSource(isOther ? part.source : "");
             for (String metric : metrics) {
               long shared = ofAllKeys(shared(part, metric));
               long own = Math.max(shared, ofAllKeys(byMetric.get(metric)));

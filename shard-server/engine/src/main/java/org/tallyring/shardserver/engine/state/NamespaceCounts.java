@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
@@ -237,8 +238,8 @@ public final class NamespaceCounts {
   }
 
   /** The position up to which each part of a source has been counted for all keys. */
-  public List<SourcePosition.Builder> sourcePositions(String source) {
-    return sources.positions(source, metricNames(definition()));
+  public List<SourcePosition.Builder> sourcePositions(GetSourcePositionsRequest request) {
+    return sources.positions(request, metricNames(definition()));
   }
 
   /** What each metric has counted from a part of a source. */

@@ -16,6 +16,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -65,7 +66,11 @@ class SourcePositionsTest {
     assertThat(count("a")).isEqualTo(2);
     assertThat(count("b")).isZero();
     assertThat(engine.stats().increments()).isEqualTo(2);
-    assertThat(engine.reads().sourcePositions(Batches.UID, "log"))
+    assertThat(
+            engine
+                .reads()
+                .sourcePositions(
+                    Batches.UID, GetSourcePositionsRequest.newBuilder().setSource("log").build()))
         .extracting(position -> position.getPart() + "@" + position.getPosition())
         .containsExactly("0@6");
   }
@@ -78,7 +83,13 @@ class SourcePositionsTest {
     assertThat(apply(Batches.batch().namespace(9, "other").row("a", 1).readFrom("log", "0", 5)))
         .isEmpty();
     assertThat(count("a")).isEqualTo(3);
-    assertThat(engine.reads().sourcePositions(Batches.UID, "nothing")).isEmpty();
+    assertThat(
+            engine
+                .reads()
+                .sourcePositions(
+                    Batches.UID,
+                    GetSourcePositionsRequest.newBuilder().setSource("nothing").build()))
+        .isEmpty();
   }
 
   @Test
@@ -134,7 +145,13 @@ class SourcePositionsTest {
     engine.apply(inFormat3(defining("orders", "units", "revenue")));
     engine = RangeEngine.restore(0, engine.snapshots().write(4096));
 
-    assertThat(engine.reads().sourcePositions(Batches.UID, "log").get(0).getByMetricList())
+    assertThat(
+            engine
+                .reads()
+                .sourcePositions(
+                    Batches.UID, GetSourcePositionsRequest.newBuilder().setSource("log").build())
+                .get(0)
+                .getByMetricList())
         .extracting(each -> each.getMetric() + "@" + each.getSharedPosition())
         .containsExactly("orders@5", "units@5");
     assertThat(counts("orders", 5)).isFalse();
