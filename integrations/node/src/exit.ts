@@ -1,7 +1,11 @@
+import { beforeTermination } from "./signals.js";
+
 /** Unfinished work that must not be lost silently when the process ends. */
 export interface ExitHook {
   /** Called when the event loop has drained. May start work that delays the exit. */
   beforeExit?(): void;
+  /** Called when a signal is about to kill the process, which waits for the result. */
+  beforeKill?(): Promise<void>;
   /** Called when the process exits. Only synchronous work runs. */
   exit(): void;
 }
@@ -11,7 +15,7 @@ let listening = false;
 let exited = false;
 let hooksHaveRun = false;
 
-/** Adds one pair of process listeners, however many clients there are. */
+/** Adds one set of process listeners, however many clients there are. */
 export function listenForExit(): void {
   if (listening) {
     return;
@@ -22,14 +26,24 @@ export function listenForExit(): void {
       hook.beforeExit?.();
     }
   });
-  process.on("exit", () => {
-    exited = true;
-    // The iteration includes the hooks that an earlier hook registers.
-    for (const hook of hooks) {
-      hook.exit();
-    }
-    hooksHaveRun = true;
+  process.on("exit", runExitHooks);
+  beforeTermination((kill) => {
+    void Promise.allSettled([...hooks].map(async (hook) => hook.beforeKill?.())).then(() => {
+      runExitHooks();
+      kill();
+      // A listener that was added during the flush has caught the signal.
+      exited = hooksHaveRun = false;
+    });
   });
+}
+
+function runExitHooks(): void {
+  exited = true;
+  // The iteration includes the hooks that an earlier hook registers.
+  for (const hook of hooks) {
+    hook.exit();
+  }
+  hooksHaveRun = true;
 }
 
 /** Registers a hook while it has work, so that an idle client can be garbage collected. */

@@ -1,11 +1,12 @@
 import { Batch, type Entry, MAX_SPAN } from "./batch.js";
 import { clock } from "./clock.js";
-import { describe, TallyringError } from "./error.js";
+import { closedError, describe, TallyringError } from "./error.js";
 import { type ExitHook, hasExited, listenForExit, setExitHook } from "./exit.js";
 import type { FailureReporter } from "./failure-reporter.js";
 import type { Increment } from "./increment.js";
 import { RequestIds } from "./request-ids.js";
 import { type Attempt, backoff, type Transport } from "./transport.js";
+import { wait } from "./wait.js";
 
 /** A batch covers 100 ms, so a backlog grows at any rate once a request takes this many times as long. */
 const MAX_IN_FLIGHT = 32;
@@ -179,6 +180,10 @@ export class Recorder implements ExitHook {
       }, this.#settings.exitTimeout);
       this.#sendNow();
     }
+  }
+
+  beforeKill(): Promise<void> {
+    return wait({ timeout: this.#settings.exitTimeout }, (resolve) => this.flush(resolve), closedError);
   }
 
   exit(): void {

@@ -63,6 +63,68 @@ describe("process exit", { concurrency: true }, () => {
     ]);
   });
 
+  /** A busy service, which buffers an increment and then gets a signal. */
+  const signalled = (signal = "SIGTERM") =>
+    `globalThis.service = setInterval(() => {}, 1_000); client.record("clicks", "a"); process.kill(process.pid, "${signal}");`;
+  const killed = (signal, stdout = "") => ({ killed: false, signal, stdout, stderr: "" });
+
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) {
+    test(`${signal} flushes every client, and then kills the process`, async (t) => {
+      const [server, other] = [await fakeServer(t, [respond(503, {}), accept]), await fakeServer(t)];
+      const program = `
+        process.on("exit", () => console.log("a signal skips the exit listeners"));
+        new Client({ servers: "${other.address}" }).record("clicks", "b");`;
+      await assert.rejects(run(server, "exitTimeout: 600_000", program + signalled(signal)), killed(signal));
+      assert.deepEqual([keysOf(server), keysOf(other)], [[["a"], ["a"]], [["b"]]]);
+    });
+  }
+
+  test("SIGTERM reports what the exit timeout leaves", async (t) => {
+    const ended = run(await stoppedServer(t), `exitTimeout: 50, onFailure: ${PRINT}`, signalled());
+    await assert.rejects(ended, killed("SIGTERM", "a CLIENT_CLOSED false\n"));
+  });
+
+  test("the application's listener decides how the process ends", async (t) => {
+    const server = await fakeServer(t);
+    const program = `
+      process.once("SIGTERM", async () => {
+        await client.flush();
+        console.log(await new Client({ servers: "${server.address}" }).recordAsync("clicks", "b"));
+        clearInterval(service);
+      });`;
+    assert.equal((await run(server, "", program + signalled())).stdout, "applied\n");
+  });
+
+  test("a listener that raises the signal again if it is alone, as signal-exit does, causes a flush", async (t) => {
+    const server = await fakeServer(t);
+    const program = `
+      process.on("SIGTERM", function last() {
+        client.record("clicks", "b");
+        if (process.listenerCount("SIGTERM") === 1) process.off("SIGTERM", last).kill(process.pid, "SIGTERM");
+      });`;
+    await assert.rejects(run(server, "", program + signalled()), killed("SIGTERM"));
+    assert.deepEqual(keysOf(server).flat().sort(), ["a", "b"]);
+  });
+
+  test("a listener can raise the signal again as the last action of the process", async (t) => {
+    const program = `
+      process.once("SIGTERM", async () => {
+        clearInterval(service);
+        await client.close();
+        process.kill(process.pid, "SIGTERM");
+      });`;
+    await assert.rejects(run(await fakeServer(t), "", program + signalled()), killed("SIGTERM"));
+  });
+
+  test("SIGTERM flushes the clients of both module formats", async (t) => {
+    const server = await fakeServer(t);
+    const program = `
+      const required = (await import("node:module")).createRequire(process.cwd() + "/")("tallyring");
+      new required.Client({ servers: "${server.address}", linger: 100 }).record("clicks", "b");`;
+    await assert.rejects(run(server, "linger: 100", program + signalled()), killed("SIGTERM"));
+    assert.deepEqual(keysOf(server).flat().sort(), ["a", "b"]);
+  });
+
   test("awaited calls keep the process alive through retries", async (t) => {
     const server = await fakeServer(t, [
       respond(503, {}),

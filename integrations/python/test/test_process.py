@@ -1,6 +1,7 @@
 """Tests exit and fork in separate interpreters."""
 
 import importlib.util
+import signal
 import subprocess
 import sys
 import textwrap
@@ -10,7 +11,7 @@ from fake_server import TIMEOUT, ClientTestCase
 
 
 class ProcessTest(ClientTestCase):
-    def run_script(self, script, server=None, exit_timeout=TIMEOUT):
+    def run_script(self, script, server=None, exit_timeout=TIMEOUT, returncode=0):
         preamble = (
             "import multiprocessing, os, sys, threading, tallyring\n"
             f"client = tallyring.Client({server or self.server.address!r},"
@@ -19,7 +20,7 @@ class ProcessTest(ClientTestCase):
         options = ["-B", "-W", "ignore::DeprecationWarning"]
         command = [sys.executable, *options, "-c", preamble + textwrap.dedent(script)]
         process = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
-        self.assertEqual(process.returncode, 0, process.stderr)
+        self.assertEqual(process.returncode, returncode, process.stderr)
         return process.stderr
 
     def test_exit_flushes(self):
@@ -99,3 +100,88 @@ class ProcessTest(ClientTestCase):
             """
         stderr = self.run_script(script, f"{self.server.address},{self.server.address}")
         self.assertEqual((stderr, self.server.keys()), ("", ["child", "parent"]))
+
+    def terminate(self, script, returncode=-signal.SIGTERM, **options):
+        """Runs a script in which `stop()` buffers 1,000 increments and sends SIGTERM."""
+        stop = """
+            import signal
+            def stop(number=signal.SIGTERM):
+                for _ in range(1000): client.record("clicks", "lamp")
+                os.kill(os.getpid(), number)
+            """
+        script = textwrap.dedent(stop) + textwrap.dedent(script)
+        return self.run_script(script, returncode=returncode, **options)
+
+    def test_sigterm_flushes_every_client_and_then_kills(self):
+        stderr = self.terminate(f"""
+            import atexit
+            atexit.register(print, "a signal skips atexit", file=sys.stderr)
+            tallyring.Client().close()
+            tallyring.Client({self.server.address!r}, linger=0.1).record("clicks", "desk")
+            threading.Thread(target=stop).start()
+            threading.Event().wait()
+            """)
+        self.assertEqual((stderr, self.server.keys()), ("", ["desk"] + ["lamp"] * 1000))
+
+    def test_sighup_flushes_a_client_that_another_thread_created(self):
+        script = f"""
+            import os, signal, threading
+            signal.signal(signal.SIGHUP, signal.SIG_DFL)  # The tests may run under nohup.
+            import tallyring
+            def work():
+                tallyring.Client({self.server.address!r}, linger=0.1).record("clicks", "lamp")
+                os.kill(os.getpid(), signal.SIGHUP)
+            threading.Thread(target=work).start()
+            threading.Event().wait()
+            """
+        command = [sys.executable, "-B", "-c", textwrap.dedent(script)]
+        process = subprocess.run(command, timeout=TIMEOUT)
+        self.assertEqual((process.returncode, self.server.keys()), (-signal.SIGHUP, ["lamp"]))
+
+    def test_sigterm_during_an_outage_reports_to_standard_error(self):
+        stderr = self.terminate("stop()", server=self.closed_port(), exit_timeout=0)
+        self.assertIn("990 more increments failed", stderr)
+
+    def test_the_handlers_of_the_application_decide_how_it_ends(self):
+        for handler in (
+            "signal.signal(signal.SIGTERM, signal.SIG_IGN)",
+            "signal.signal(signal.SIGTERM, lambda *_: None)",
+            "previous = signal.signal(signal.SIGTERM, lambda *details: previous(*details))",
+            "signal.signal(signal.SIGTERM, signal.SIG_DFL); faulthandler.register(signal.SIGTERM)",
+            "os.getpid = lambda: 1; os.kill = lambda _, number: signal.raise_signal(number)",
+        ):
+            with self.subTest(handler):
+                earlier = len(self.server.keys())
+                script = f"import faulthandler; {handler}; tallyring.Client(); stop(); stop()"
+                self.terminate(script, returncode=0)
+                self.assertEqual(len(self.server.keys()) - earlier, 2000)
+
+    def test_a_terminated_pool_flushes(self):
+        stderr = self.run_script("""
+            def work(key): client.record("clicks", key)
+            with multiprocessing.get_context("fork").Pool(2) as pool:
+                pool.map(work, ["lamp"] * 100)
+            """)
+        self.assertEqual((stderr, self.server.keys()), ("", ["lamp"] * 100))
+
+    def test_a_child_does_not_miss_a_signal_right_after_its_fork(self):
+        self.run_script("""
+            import signal
+            for _ in range(50):
+                if (child := os.fork()) == 0:
+                    signal.alarm(10)
+                    threading.Event().wait()
+                os.kill(child, signal.SIGTERM)
+                assert os.WTERMSIG(os.wait()[1]) == signal.SIGTERM
+            """)
+
+    @unittest.skipUnless(importlib.util.find_spec("gevent"), "needs gevent")
+    def test_sigterm_flushes_while_the_event_loop_of_gevent_waits(self):
+        stderr = self.terminate("""
+            import gevent.monkey
+            gevent.monkey.patch_all(ssl=False)
+            client.record("clicks", "lamp")
+            gevent.get_hub().loop.run_callback(signal.raise_signal, signal.SIGTERM)
+            gevent.sleep(600)
+            """)
+        self.assertEqual((stderr, self.server.keys()), ("", ["lamp"]))

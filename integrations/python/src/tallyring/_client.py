@@ -13,7 +13,7 @@ from decimal import Decimal
 from typing import Any, NamedTuple, cast
 from uuid import UUID
 
-from . import _uwsgi
+from . import _signals, _uwsgi
 from ._batch import MAX_SPAN
 from ._callbacks import FailureHandler, OutcomeFuture, waker
 from ._clock import monotonic
@@ -103,6 +103,7 @@ class Client(Queries[Result, dict[str, Any]]):
             self._path, deadline, max_buffered, linger, exit_timeout, on_failure, ordered
         )
         _clients.add(self)
+        _signals.handle_termination()
 
     @property
     def aio(self) -> AsyncClient:

@@ -251,7 +251,7 @@ class Recorder:
             import multiprocessing
 
             if multiprocessing.parent_process():
-                multiprocessing_util.Finalize(None, _close_all, exitpriority=0)
+                multiprocessing_util.Finalize(None, close_all, exitpriority=0)
 
     def _add_sender(self) -> threading.Thread:
         thread = threading.Thread(target=self._run, name="tallyring-sender", daemon=True)
@@ -436,7 +436,7 @@ def _flags(header: str) -> dict[str | None, bool]:
 
 
 @atexit.register
-def _close_all() -> None:
+def close_all() -> None:
     for recorder in list(_running):
         if recorder.pid == os.getpid():
             recorder.close(recorder.settings.exit_timeout)
