@@ -206,6 +206,8 @@ public final class Tally {
         .setHelpSectionMap(sections)
         .setOut(console.out())
         .setErr(console.err())
+        // A key such as @ada must not be replaced by the contents of a file.
+        .setExpandAtFiles(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpLongOptionsMaxWidth(28)
         .setExecutionStrategy(Tally::execute)

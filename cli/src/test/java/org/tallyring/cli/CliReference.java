@@ -56,8 +56,6 @@ final class CliReference {
       - Results go to standard output. Notes, progress and errors go to standard error.
       - A duration is an integer with a unit: `1500ms`, `90s`, `30m`, `24h` or `7d`.
       - `FILE` and `DIR` are local paths. A URL such as `s3://bucket/x` is a usage error, except for `DIR|URL` and the event archive of `tally replay`.
-      - An argument `@FILE` is replaced by the arguments in that file, if it exists. Write `@@` for a
-        literal `@` at the start of an argument.
 
       See also the [exit codes](#exit-codes) and [environment variables](#environment-variables).
       """;
