@@ -4,6 +4,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.BindableService;
 import io.grpc.Grpc;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +14,7 @@ import java.util.function.Function;
 import org.tallyring.access.AuthorizationContext;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
+import org.tallyring.access.UnsafeRetryInterceptor;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.access.overload.AdmissionInterceptor;
 import org.tallyring.access.overload.Entrance;
@@ -158,7 +160,7 @@ public final class AggregatorServices implements AutoCloseable {
     return List.of(
         new QueryService(queries, watches),
         topK,
-        counter,
+        () -> ServerInterceptors.intercept(counter, new UnsafeRetryInterceptor()),
         new ReadRoundService(reads, AuthorizationContext::requireCarried, requestLoops::current),
         admin,
         new TopologyService(cluster));

@@ -19,6 +19,7 @@ import org.tallyring.access.AuthorizationContext;
 import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.UnsafeRetryInterceptor;
 import org.tallyring.access.overload.AdmissionInterceptor;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.DirectMethods;
@@ -211,6 +212,7 @@ public final class ShardServices implements AutoCloseable {
             () ->
                 ServerInterceptors.intercept(
                     new CounterBinding(counter),
+                    new UnsafeRetryInterceptor(),
                     new AdmissionInterceptor(entrance, () -> executor)),
             new ReadRoundService(
                 roundMethods, AuthorizationContext::requireCarried, () -> roundWriter),

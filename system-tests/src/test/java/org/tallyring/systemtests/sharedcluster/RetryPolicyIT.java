@@ -1,0 +1,127 @@
+package org.tallyring.systemtests.sharedcluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordStreamRequest;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.testkit.Tier;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+
+/** Writes through a stub whose channel has a retry policy of gRPC. */
+@Tag(Tier.EXTENDED)
+final class RetryPolicyIT {
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  /**
+   * Retries a request with an event id conflict. Its first attempt fails although its other rows
+   * have counted, as it does when a response is lost.
+   */
+  private static final Map<String, ?> POLICY =
+      Map.of(
+          "methodConfig",
+          List.of(
+              Map.of(
+                  "name",
+                  List.of(Map.of("service", CounterServiceGrpc.SERVICE_NAME)),
+                  "retryPolicy",
+                  Map.of(
+                      "maxAttempts",
+                      3.0,
+                      "initialBackoff",
+                      "0.01s",
+                      "maxBackoff",
+                      "0.01s",
+                      "backoffMultiplier",
+                      1.0,
+                      "retryableStatusCodes",
+                      List.of("ALREADY_EXISTS")))));
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRetryCountsOnceOrIsRejected(boolean atShard) {
+    try (Standalone cluster = Standalone.shared(processes)) {
+      Tenant shop = new Tenant(cluster).create("'metrics':['clicks']");
+      shop.record("{'key':'taken','metric':'clicks','delta':5,'event_id':'1'}");
+      ManagedChannel channel =
+          Grpc.newChannelBuilder(
+                  atShard ? cluster.shardAddress(1) : cluster.address(),
+                  InsecureChannelCredentials.create())
+              .defaultServiceConfig(POLICY)
+              .build();
+      // The key must be in another range than the conflict, or its first attempt does not count.
+      KeyHash hash = new KeyHash(shop.name());
+      RangeTable table = new RangeTable(Standalone.RANGES);
+      ToIntFunction<String> range = key -> table.rangeOf(hash.hash(key.getBytes(UTF_8)));
+      String key =
+          Stream.iterate("a", each -> each + "a")
+              .filter(each -> range.applyAsInt(each) != range.applyAsInt("taken"))
+              .findFirst()
+              .orElseThrow();
+      RecordRequest.Builder request =
+          RecordRequest.newBuilder()
+              .setNamespace(shop.name())
+              .addIncrements(click("taken", "1"))
+              .addIncrements(click(key, ""));
+      var stub = CounterServiceGrpc.newBlockingStub(channel);
+      try {
+        assertThatThrownBy(() -> stub.record(request.build()))
+            .hasMessageContainingAll("INVALID_ARGUMENT", "Set request_id");
+        assertThatThrownBy(() -> stub.record(request.setIncrements(1, click(key, "2")).build()))
+            .hasMessageContaining("ALREADY_EXISTS");
+        request.setIncrements(1, click(key, "")).setRequestId(ByteString.copyFrom(new byte[16]));
+        assertThatThrownBy(() -> stub.record(request.build()))
+            .hasMessageContaining("ALREADY_EXISTS");
+        assertThatThrownBy(() -> streamWithoutSession(channel))
+            .hasMessageContainingAll("INVALID_ARGUMENT", "session_id");
+      } finally {
+        channel.shutdownNow();
+      }
+
+      assertThat(cluster.api().counts(shop.name(), "clicks", List.of(key))).containsEntry(key, 3L);
+    }
+  }
+
+  /** A stream reports conflicts in responses, which no policy retries, so this sets the mark. */
+  private static void streamWithoutSession(Channel channel) {
+    Metadata retry = new Metadata();
+    retry.put(Metadata.Key.of("grpc-previous-rpc-attempts", Metadata.ASCII_STRING_MARSHALLER), "1");
+    ClientCalls.blockingUnaryCall(
+        ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(retry)),
+        CounterServiceGrpc.getRecordStreamMethod(),
+        CallOptions.DEFAULT,
+        RecordStreamRequest.getDefaultInstance());
+  }
+
+  private static Increment.Builder click(String key, String eventId) {
+    return Increment.newBuilder()
+        .setMetric("clicks")
+        .setKey(ByteString.copyFromUtf8(key))
+        .setEventId(ByteString.copyFromUtf8(eventId));
+  }
+}
