@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects epoch timestamps that are in another unit than milliseconds.
+ * Detects epoch timestamps that are in another unit than milliseconds, or were never set.
  *
  * <p>A number matches a unit if, in that unit, it falls in the years 2000 to 2099. Read as
  * milliseconds, such seconds lie between 11 January and 17 February 1970, and smaller units after
@@ -16,7 +16,19 @@ public final class EpochUnits {
   private static final long FROM_SECONDS = Instant.parse("2000-01-01T00:00:00Z").getEpochSecond();
   private static final long TO_SECONDS = Instant.parse("2100-01-01T00:00:00Z").getEpochSecond();
 
+  private static final long YEAR_ONE = Instant.parse("0001-01-01T00:00:00Z").toEpochMilli();
+
+  /** Explains the rejection of a time for which {@link #isZeroTime} is true. */
+  public static final String ZERO_TIME =
+      "is 0001-01-01, the value of an unset time in Go and .NET (expected: the time of the event)";
+
   private EpochUnits() {}
+
+  /** Returns whether a time is the start of the year 1 in any zone, or that time in seconds. */
+  public static boolean isZeroTime(long millis) {
+    long day = TimeUnit.DAYS.toMillis(1);
+    return (millis > YEAR_ONE - day && millis < YEAR_ONE + day) || millis == YEAR_ONE / 1000;
+  }
 
   /** Returns whether a number that should be milliseconds looks like seconds. */
   public static boolean looksLikeSeconds(long millis) {

@@ -283,6 +283,14 @@ public final class BatchValidator {
     long offset = columns.timeOffsetMillis(row);
     long time = base + offset;
     boolean overflows = ((base ^ time) & (offset ^ time)) < 0;
+    // A recovery restores what an archive has, even if it would be rejected today.
+    if (!overflows && EpochUnits.isZeroTime(time) && columns.recovered == null) {
+      return violation(
+          row,
+          ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
+          "event_time_millis",
+          "event_time_millis: " + time + " " + EpochUnits.ZERO_TIME);
+    }
     if (!overflows
         && time >= WindowLevel.MIN_TIME_MILLIS
         && time < WindowLevel.MAX_TIME_MILLIS

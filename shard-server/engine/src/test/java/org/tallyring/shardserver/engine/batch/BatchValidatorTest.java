@@ -22,6 +22,8 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecoveredOrigins;
+import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.topology.hash.KeyHash;
@@ -312,7 +314,10 @@ class BatchValidatorTest {
   @Test
   void rejectsAnOutOfBoundsEventTime() {
     long[] bad = {
-      NOW + 300_001, WindowLevel.MIN_TIME_MILLIS - 1, WindowLevel.MAX_TIME_MILLIS, Long.MAX_VALUE
+      NOW + 300_001,
+      WindowLevel.MIN_TIME_MILLIS - 86_400_000,
+      WindowLevel.MAX_TIME_MILLIS,
+      Long.MAX_VALUE
     };
     for (long time : bad) {
       assertRow(
@@ -333,6 +338,32 @@ class BatchValidatorTest {
         ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
         "rows[1].event_time_millis",
         "event_time_millis: -2 + -9223372036854775808 (expected:");
+  }
+
+  @Test
+  void rejectsAnUnsetTimeInAnyZone() {
+    for (long offset : new long[] {-14 * 3_600_000, -1, 0, 12 * 3_600_000}) {
+      long time = WindowLevel.MIN_TIME_MILLIS + offset;
+      assertRow(
+          valid().setBaseTimeMillis(0).addAllTimeOffsetsMillis(List.of(0L, time, 0L)),
+          ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
+          "rows[1].event_time_millis",
+          "event_time_millis: " + time + " is 0001-01-01, the value of an unset time");
+    }
+  }
+
+  @Test
+  void anUnsetTimeThatHasCountedCanBeRecovered() {
+    RecordBatch.Builder rows =
+        valid()
+            .setBaseTimeMillis(WindowLevel.MIN_TIME_MILLIS)
+            .addSourceParts(SourcePart.newBuilder().setSource("archive").setPart("0"))
+            .addAllPositionOffsets(List.of(0L, 1L, 2L));
+    assertThat(violation(rows).reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_EVENT_TIME);
+
+    rows.setRecovered(RecoveredOrigins.getDefaultInstance());
+
+    assertThat(validate(rows.build(), SHOP)).isNull();
   }
 
   @Test
