@@ -187,12 +187,20 @@ final class DebeziumIT {
   }
 
   @Test
-  void restCountsAsSqlWithOneRequestPerEvent() {
+  void restCountsAsSqlWithOneRequestPerEventAndRejectsASecondSnapshot() {
     String namespace = create("cdc-rest");
+    String mapping = String.join("&", MAPPING);
+    String advice =
+        post(namespace, mapping, values(changes, "lines").get(0)).body().path("message").asText();
+    mapping += "&" + advice.substring(advice.indexOf("first_snapshot="));
 
     for (String event : values(changes, "lines")) {
-      RestResponse response = post(namespace, String.join("&", MAPPING), event);
+      RestResponse response = post(namespace, mapping, event);
       assertThat(response.status()).as("%s", response).isEqualTo(200);
+    }
+    for (String event : values(secondSnapshot, "lines")) {
+      assertThat(post(namespace, mapping, event).body().path("message").asText())
+          .contains("a second snapshot");
     }
 
     awaitSums(namespace);
@@ -237,7 +245,7 @@ final class DebeziumIT {
 
     post(
         create("cdc-keyless"),
-        "changes=debezium&key=column1&amount=units=column2",
+        "changes=debezium&key=column1&amount=units=column2&first_snapshot=any",
         snapshot.repeat(2));
 
     assertThat(cluster.api().counts("cdc-keyless", "units", List.of("a")))

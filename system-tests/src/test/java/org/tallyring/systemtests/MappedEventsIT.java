@@ -101,16 +101,26 @@ final class MappedEventsIT {
   }
 
   @Test
-  void aMissingAmountCountsAsOneOnlyWithoutAScale() {
+  void aMissingAmountCountsOnlyWithADefault() {
     for (String event :
         List.of("{'key':'salt'}", "{'key':'salt','n':null}", "{'key':'salt','n':''}")) {
-      assertThat(post("metric=kg&delta=n", event).path("message").asText())
-          .contains("n: missing", "default to n=0");
-      post("metric=kg&delta=n&default=n=2", event);
-      post("metric=calls&delta=n", event);
+      for (String mapping : List.of("metric=kg&delta=n", "metric=calls&delta=n")) {
+        assertThat(post(mapping, event).path("message").asText()).contains("default to n=0");
+        post(mapping + "&default=n=2", event);
+      }
     }
 
-    assertThat(List.of(count("kg", "salt"), count("calls", "salt"))).containsExactly(6000L, 3L);
+    assertThat(List.of(count("kg", "salt"), count("calls", "salt"))).containsExactly(6000L, 6L);
+  }
+
+  @Test
+  void anUnsetTimeIsRejected() {
+    for (String time : List.of("'0001-01-01T00:00:00Z'", "-62135596800000", "-62135596800")) {
+      assertThat(post("", "{'key':'go','metric':'calls','time':" + time + "}").path("reason"))
+          .hasToString("\"BAD_EVENT_TIME\"");
+    }
+
+    assertThat(count("calls", "go")).isZero();
   }
 
   @Test

@@ -104,15 +104,6 @@ public final class AmountParser {
     boolean counts = false;
     if (columns.amounts().isEmpty() && cells.omitted().isEmpty()) {
       MetricDefinition definition = metrics.definition(metric);
-      ColumnRef column = columns.delta();
-      // REST counts an event without its quantity once, but a missing price is not 1.00.
-      if (delta == null && column != null && definition != null && definition.getScale() > 0) {
-        throw new IllegalArgumentException(
-            column.text()
-                + ": missing (expected: a number"
-                + NumberReader.defaultAdvice(column)
-                + ")");
-      }
       BigDecimal number =
           delta == null
               ? BigDecimal.ONE

@@ -41,15 +41,17 @@ final class ChangeEvents implements JsonEvents {
 
   private final InputColumns columns;
   private final JsonObjectReader reader;
+  private final String firstSnapshot;
   private final KeyOnlyDetector detector;
   private final List<String> times;
   private final List<String> keyAndAmounts;
   private final List<String> givenId;
   private ChangeEvent event = new ChangeEvent(MissingNode.getInstance(), MissingNode.getInstance());
 
-  ChangeEvents(InputColumns columns, JsonObjectReader reader) {
+  ChangeEvents(InputColumns columns, JsonObjectReader reader, String firstSnapshot) {
     this.columns = columns;
     this.reader = reader;
+    this.firstSnapshot = firstSnapshot;
     detector = new KeyOnlyDetector(columns);
     times = fields(Stream.of(columns.time(), columns.clock()));
     keyAndAmounts = fields(Stream.concat(columns.keys().stream(), columns.numbers().stream()));
@@ -174,9 +176,17 @@ final class ChangeEvents implements JsonEvents {
   private @Nullable String violation(Map<String, String> state, boolean selectsSnapshots) {
     // Only the snapshot that a table starts with has rows that no other event adds.
     String snapshot = event.is("r") ? event.position() : "";
-    boolean isFirst = state.computeIfAbsent(event.table(), table -> snapshot).equals(snapshot);
+    String first =
+        firstSnapshot.equals(ANY_SNAPSHOT)
+            ? state.computeIfAbsent(event.table(), table -> snapshot)
+            : firstSnapshot;
     boolean isIncremental = event.source("snapshot").equals("incremental");
-    if (event.is("r") && (isIncremental || !isFirst) && !selectsSnapshots) {
+    if (event.is("r") && (isIncremental || !first.equals(snapshot)) && !selectsSnapshots) {
+      if (firstSnapshot.isEmpty() && !isIncremental) {
+        return "op: a row of a snapshot, which an earlier request may have counted."
+            + " To skip it, add --where op!=r. If the metric has no rows of this table yet, add first_snapshot="
+            + snapshot;
+      }
       return "op: a row of "
           + (isIncremental ? "an incremental" : "a second")
           + " snapshot, which may be counted already. If the counts lack rows or changes, count a new initial snapshot into a new metric";

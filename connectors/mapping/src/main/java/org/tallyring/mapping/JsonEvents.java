@@ -23,26 +23,29 @@ public interface JsonEvents {
           .enable(JsonReadFeature.ALLOW_TRAILING_COMMA)
           .build();
 
+  /** Counts the snapshot with which a table's events start in the input, whatever its id. */
+  String ANY_SNAPSHOT = "any";
+
   /**
    * Creates a reader that rejects an object without one of the columns, except labels and the user.
    *
    * @throws MappingException if the mapping has no key
    */
   static JsonEvents of(InputColumns columns) {
-    return of(columns, /* optionalColumns= */ false);
+    return of(columns, ANY_SNAPSHOT);
   }
 
   /**
-   * Creates a reader.
+   * Creates a reader for one request, which cannot know the events of earlier requests.
    *
-   * @param optionalColumns whether a missing or empty time, delta or event id takes its default
+   * @param firstSnapshot the id of the only Debezium snapshot to count; empty for none
    */
-  static JsonEvents of(InputColumns columns, boolean optionalColumns) {
+  static JsonEvents of(InputColumns columns, String firstSnapshot) {
     if (columns.keys().isEmpty()) {
       throw new MappingException("--key: missing (expected: the column of the key)");
     }
-    JsonObjectReader reader = new JsonObjectReader(columns, optionalColumns);
-    return columns.changes() ? new ChangeEvents(columns, reader) : reader;
+    JsonObjectReader reader = new JsonObjectReader(columns);
+    return columns.changes() ? new ChangeEvents(columns, reader, firstSnapshot) : reader;
   }
 
   /**

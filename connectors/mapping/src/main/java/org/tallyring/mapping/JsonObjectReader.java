@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * Extracts rows from a JSON object. A column is a field name; {@code a.b} is field {@code b} of the
@@ -84,7 +85,6 @@ final class JsonObjectReader implements JsonEvents {
   private final int firstCondition;
   private final int secondKey;
   private final int firstOperand;
-  private final boolean optionalColumns;
   private final boolean expectsChanges;
 
   /** The fields by which Debezium marks a change event, as far as the last object has them. */
@@ -92,8 +92,7 @@ final class JsonObjectReader implements JsonEvents {
 
   private boolean hasRowImages;
 
-  JsonObjectReader(InputColumns columns, boolean optionalColumns) {
-    this.optionalColumns = optionalColumns;
+  JsonObjectReader(InputColumns columns) {
     expectsChanges = columns.changes();
     labels = List.copyOf(columns.labels().keySet());
     conditions = columns.rows().where();
@@ -221,9 +220,6 @@ final class JsonObjectReader implements JsonEvents {
               + " from Debezium, and would count as a new row. Add --changes debezium, or count only inserts with --where op=c");
     }
     for (int i = 0; i < names.length; i++) {
-      boolean isOptional = optionalColumns && !(expectsChanges && i == DELTA);
-      boolean isRequired =
-          (i < USER && !isOptional) || i >= secondKey || (i == KEY && key.size() > 1);
       ColumnRef column = refs[i];
       if (column != null && column.fallback() != null) {
         row[i] = column.orDefault(Objects.requireNonNullElse(row[i], ""));
@@ -231,21 +227,21 @@ final class JsonObjectReader implements JsonEvents {
       if (retracts
           && operation.equals("u")
           && "".equals(row[i])
-          && ((i == KEY && RawRow.join(key).isEmpty())
-              || i == METRIC
-              || (i == TIME && isRequired))) {
+          && ((i == KEY && RawRow.join(key).isEmpty()) || i == METRIC || i == TIME)) {
         // The old row was rejected when it was added.
         handler.leftOut(line);
         return;
       }
-      if (column != null && row[i] == null && isRequired) {
+      if (column != null && row[i] == null && (i < USER || i >= secondKey)) {
         String advice = i == DELTA || i >= firstOperand ? NumberReader.defaultAdvice(column) : "";
         handler.rejected(
-            line, names[i] + ": missing (expected: a string or a number" + advice + ")");
+            line,
+            reasonOf(i),
+            names[i] + ": missing (expected: a string or a number" + advice + ")");
         return;
       }
-      if (names[i] != null && isEmpty(row[i])) {
-        row[i] = i > KEY && i < USER && isOptional ? null : "";
+      if (column != null && row[i] == null) {
+        row[i] = "";
       }
     }
     var amounts =
@@ -267,6 +263,18 @@ final class JsonObjectReader implements JsonEvents {
     String time =
         row[TIME] == null || row[CLOCK] == null ? row[TIME] : row[TIME] + " " + row[CLOCK];
     handler.row(new RawRow(line, key, time, amounts, row[EVENT_ID], row[USER], rowLabels));
+  }
+
+  private ErrorReason reasonOf(int column) {
+    return switch (column) {
+      case TIME, CLOCK -> ErrorReason.ERROR_REASON_BAD_EVENT_TIME;
+      case METRIC -> ErrorReason.ERROR_REASON_BAD_NAME;
+      case EVENT_ID -> ErrorReason.ERROR_REASON_BAD_EVENT_ID;
+      default ->
+          column == DELTA || column >= firstOperand
+              ? ErrorReason.ERROR_REASON_BAD_DELTA
+              : ErrorReason.ERROR_REASON_BAD_KEY;
+    };
   }
 
   /** Reads the remaining fields of an object. {@code prefix} is its path, with a trailing dot. */

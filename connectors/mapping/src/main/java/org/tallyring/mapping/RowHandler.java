@@ -2,6 +2,7 @@ package org.tallyring.mapping;
 
 import java.util.HashMap;
 import java.util.Map;
+import org.tallyring.proto.v1.ErrorReason;
 
 /** Receives the rows and diagnostics of a reader, in line order. */
 public interface RowHandler {
@@ -21,6 +22,11 @@ public interface RowHandler {
 
   /** Reports an invalid line. Handlers that only inspect a file leave it to the import. */
   default void rejected(long line, String reason) {}
+
+  /** Reports an invalid line, with the reason that a REST response gives for it. */
+  default void rejected(long line, ErrorReason reason, String message) {
+    rejected(line, message);
+  }
 
   /** Reports a valid line with nothing to count. */
   default void leftOut(long line) {}

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.time.TimeFormat;
+import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.name.KeyRules;
@@ -144,7 +145,11 @@ public final class RowParser implements RowHandler {
 
   private @Nullable Long time(@Nullable String time) throws InvalidRow {
     try {
-      return timeFormat == null || time == null ? null : timeFormat.millis(time);
+      Long millis = timeFormat == null || time == null ? null : timeFormat.millis(time);
+      if (millis != null && EpochUnits.isZeroTime(millis)) {
+        throw new DateTimeException("time: " + time + " " + EpochUnits.ZERO_TIME);
+      }
+      return millis;
     } catch (DateTimeException e) {
       throw new InvalidRow(ErrorReason.ERROR_REASON_BAD_EVENT_TIME, e.getMessage());
     }
@@ -205,7 +210,12 @@ public final class RowParser implements RowHandler {
 
   @Override
   public void rejected(long line, String reason) {
-    sink.reject(line, ErrorReason.ERROR_REASON_BAD_PARAMETER, reason);
+    rejected(line, ErrorReason.ERROR_REASON_BAD_PARAMETER, reason);
+  }
+
+  @Override
+  public void rejected(long line, ErrorReason reason, String message) {
+    sink.reject(line, reason, message);
   }
 
   @Override

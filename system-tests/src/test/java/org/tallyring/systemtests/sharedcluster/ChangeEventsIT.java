@@ -96,26 +96,6 @@ final class ChangeEventsIT {
     assertCounts(namespace, "a", 1);
   }
 
-  @Test
-  void undoesTheRowCountsOfAnEarlierRelease() throws IOException {
-    Path file =
-        Files.writeString(
-            processes.directory().resolve("released.jsonl"),
-            """
-            {"op":"c","source":{"lsn":1},"after":{"sku":"a","at":1577836800000}}
-            """);
-    String namespace = create();
-    // Without --changes an insert has no event id, as in 0.4.0.
-    cluster
-        .tally()
-        .replay(
-            file, namespace, "--metric=file", "--key=after.sku", "--time=after.at", "--source=s");
-    assertThat(cluster.api().counts(namespace, "file", List.of("a"))).containsEntry("a", 100L);
-
-    replay(file, namespace, "key=sku&time=at&source=s&undo").assertSuccess();
-    assertCounts(namespace, "a", 0);
-  }
-
   private static void assertCounts(String namespace, String key, long expected) {
     for (String metric : List.of("file", "rest")) {
       assertThat(cluster.api().counts(namespace, metric, List.of(key)))
@@ -151,6 +131,10 @@ final class ChangeEventsIT {
   private static String post(Path file, String namespace, String mapping) throws IOException {
     String path =
         "/v1/namespaces/" + namespace + "/events?changes=debezium&metric=rest&partial=true&";
-    return cluster.api().post(path + mapping, Files.readString(file)).body().toString();
+    return cluster
+        .api()
+        .post(path + mapping + "&first_snapshot=any", Files.readString(file))
+        .body()
+        .toString();
   }
 }

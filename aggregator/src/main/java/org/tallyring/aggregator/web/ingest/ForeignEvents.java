@@ -3,6 +3,8 @@ package org.tallyring.aggregator.web.ingest;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Strings;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Maps;
 import java.io.IOException;
@@ -53,7 +55,7 @@ final class ForeignEvents {
   static final ImmutableList<String> PARAMETERS =
       ImmutableList.<String>builder()
           .addAll(MappingOptions.NAMES)
-          .add("time_format", "quota")
+          .add("time_format", "quota", "first_snapshot")
           .build();
 
   /** A field that is added to a CloudEvent. No attribute can have its name. */
@@ -158,11 +160,15 @@ final class ForeignEvents {
       byte[] id = EventIdRules.within(object.path("source").asText(), object.path("id").asText());
       ((ObjectNode) object).put(SCOPED_ID, "0x" + HexFormat.of().formatHex(id));
     }
-    Mapping mapping = mappings.computeIfAbsent(defaults, this::mapping);
-    events.begin(index, alone, quotaFields(object, mapping.columns));
+    Mapping mapping = mappings.computeIfAbsent(withoutAbsent(defaults, object), this::mapping);
+    JsonNode quota = quotaFields(object, mapping.columns);
+    events.begin(index, alone, quota);
     try (JsonParser json = (object.isObject() ? object : Json.object()).traverse()) {
       json.nextToken();
       String violation = mapping.reader.read(json);
+      if (violation == null && defaults.equals(PLAIN) && !mapping.columns.changes()) {
+        violation = ignoredField(object, quota != null || mapping.columns.hasNumbers());
+      }
       if (violation == null) {
         mapping.reader.emit(index, mapping.parser);
       } else {
@@ -176,6 +182,42 @@ final class ForeignEvents {
       }
       events.rejectObject(String.valueOf(unfit.getMessage()));
     }
+  }
+
+  /**
+   * Describes a field that would count without a mapping, but that the mapping does not name. A
+   * mapping that names the key is for another format, whose fields may mean something else.
+   */
+  private @Nullable String ignoredField(JsonNode event, boolean hasAmount) {
+    if (parameters.text("key") != null || !event.has("key")) {
+      return null;
+    }
+    for (String field :
+        List.of("delta", "amounts", "time", "event_id", "labels", "sample_weight")) {
+      String option = CharMatcher.is('s').trimTrailingFrom(field);
+      boolean isRead = parameters.text(option) != null || (hasAmount && field.equals("delta"));
+      if (event.hasNonNull(field) && !isRead) {
+        return "%s: a mapping reads only the fields that it names. Name it with the parameter %s, or add key=key to ignore it"
+            .formatted(field, option);
+      }
+    }
+    return null;
+  }
+
+  /** Omits the time and the id if an event lacks them, which its format allows. */
+  private Map<String, String> withoutAbsent(Map<String, String> defaults, JsonNode event) {
+    List<String> fallbacks = parameters.all().getOrDefault("default", List.of());
+    Map<String, String> present = new HashMap<>(defaults);
+    for (String option : List.of("time", "event_id")) {
+      String field = defaults.get(option);
+      if (field != null
+          && event.path(field).asText("").isEmpty()
+          && !event.path(field).isContainerNode()
+          && fallbacks.stream().noneMatch(fallback -> fallback.startsWith(field + "="))) {
+        present.remove(option);
+      }
+    }
+    return present;
   }
 
   /**
@@ -233,7 +275,7 @@ final class ForeignEvents {
     String timeFormat = parameters.text("time_format");
     return new Mapping(
         columns,
-        JsonEvents.of(columns, /* optionalColumns= */ true),
+        JsonEvents.of(columns, Strings.nullToEmpty(parameters.text("first_snapshot"))),
         new RowParser(
             "body",
             () -> LineSpan.NONE,

@@ -3,6 +3,7 @@ package org.tallyring.aggregator.web.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Iterables;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
@@ -18,9 +19,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -110,6 +114,94 @@ class ForeignEventsTest {
     String event =
         "{\"specversion\":\"1.0\",\"source\":\"/shop\",\"type\":\"clicks\",\"subject\":\"a\"}";
     assertThat(increments(sent("", event)).get(0).getEventId().isEmpty()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "delta=n, BAD_DELTA",
+    "delta=-1, BAD_DELTA",
+    "time=n, BAD_EVENT_TIME",
+    "event_id=n, BAD_EVENT_ID",
+    "key=n, BAD_KEY"
+  })
+  void rejectsAnEventThatLacksANamedField(String mapping, String reason) {
+    for (String kind : List.of("'key':'a'", "'specversion':'1.0','subject':'a'")) {
+      for (String field : List.of("", ",'n':null", ",'n':''")) {
+        String body = ("{" + kind + field + "}").replace('\'', '"');
+
+        assertThatThrownBy(() -> increments(sent("?metric=m&" + mapping, body)))
+            .as(body)
+            .extracting(error -> Errors.reasonOf(error).name())
+            .isEqualTo("ERROR_REASON_" + reason);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"delta", "time", "event_id"})
+  void aMappingDropsAFieldOfAPlainEventOnlyOnRequest(String field) {
+    String event = "{\"key\":\"a\",\"%s\":%d}".formatted(field, TIME);
+    String remedy = field + "=" + field;
+
+    assertThatThrownBy(() -> increments(sent("?metric=m", event)))
+        .hasMessageContainingAll("the parameter " + field, "key=key");
+    assertThat(increments(sent("?metric=m&key=key", event)))
+        .isEqualTo(increments(sent("?metric=m", "{\"key\":\"a\"}")))
+        .isNotEqualTo(increments(sent("?metric=m&" + remedy, event)));
+  }
+
+  @Test
+  void theTimeOfAFormatIsOptionalUnlessItIsNamed() {
+    String event = "{'type':'track','messageId':'1','event':'m','properties':{'product_id':'a'}%s}";
+    String events =
+        Stream.of("", ",'timestamp':null", ",'timestamp':''", ",'timestamp':" + TIME)
+            .map(time -> event.formatted(time).replace('\'', '"'))
+            .collect(Collectors.joining("\n"));
+
+    assertThat(increments(sent("", events)))
+        .extracting(Increment::hasEventTimeMillis)
+        .containsExactly(false, false, false, true);
+    assertThat(sent("?time=timestamp", events).malformed()).containsOnlyKeys(0, 1, 2);
+    assertThat(increments(sent("?default=timestamp=" + TIME, events)))
+        .extracting(Increment::getEventTimeMillis)
+        .containsOnly(TIME);
+  }
+
+  @Test
+  void rejectsAnUnsetTime() {
+    String event = "{\"key\":\"a\",\"at\":\"0001-01-01T00:00:00Z\"}";
+
+    assertThatThrownBy(() -> increments(sent("?metric=m&time=at", event)))
+        .hasMessageContaining("the value of an unset time");
+  }
+
+  @Test
+  void countsOnlyTheSnapshotThatIsNamed() {
+    String query = "?metric=m&changes=debezium";
+    String row = "{\"op\":\"r\",\"source\":{\"lsn\":%d},\"after\":{\"key\":\"a\"}}";
+
+    String advice =
+        Iterables.getOnlyElement(sent(query, row.formatted(1)).malformed().values()).getMessage();
+    String named = query + "&" + advice.substring(advice.indexOf("first_snapshot="));
+
+    assertThat(increments(sent(named, row.formatted(1)))).hasSize(1);
+    assertThatThrownBy(() -> increments(sent(named, row.formatted(2))))
+        .hasMessageContaining("a second snapshot");
+    assertThat(sent(query + "&first_snapshot=any", row.formatted(2) + row.formatted(3)).malformed())
+        .containsOnlyKeys(1);
+  }
+
+  @Test
+  void aChangedRowWithoutItsTimeIsNeitherCountedNorRetracted() {
+    String query = "?metric=m&changes=debezium&time=at";
+    String untimed = "{'key':'a','at':null}";
+    String insert = "{'op':'c','after':" + untimed + "}";
+    String update = "{'op':'u','before':" + untimed + ",'after':{'key':'a','at':" + TIME + "}}";
+
+    assertThat(sent(query, insert.replace('\'', '"')).malformed()).containsOnlyKeys(0);
+    assertThat(increments(sent(query, update.replace('\'', '"'))))
+        .extracting(Increment::getEventTimeMillis)
+        .containsExactly(TIME);
   }
 
   @Test
