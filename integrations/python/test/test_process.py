@@ -123,6 +123,26 @@ class ProcessTest(ClientTestCase):
             """)
         self.assertEqual((stderr, self.server.keys()), ("", ["desk"] + ["lamp"] * 1000))
 
+    def test_sigterm_flushes_at_every_line_of_an_unfinished_call(self):
+        self.run_script("""
+            import itertools, signal
+            def record_until(line):
+                lines = itertools.count()
+                def trace(frame, event, _):
+                    if event == "line" and frame.f_code.co_name in ("add", "_add"):
+                        if next(lines) == line:
+                            signal.raise_signal(signal.SIGTERM)
+                    return trace
+                client.record("clicks", "lamp")
+                sys.settrace(trace)
+                while True: client.record("clicks", "desk")
+            for line in range(15):
+                if os.fork() == 0:
+                    record_until(line)
+                assert os.WTERMSIG(os.wait()[1]) == signal.SIGTERM
+            """)
+        self.assertEqual(self.server.keys().count("lamp"), 15)
+
     def test_sighup_flushes_a_client_that_another_thread_created(self):
         script = f"""
             import os, signal, threading

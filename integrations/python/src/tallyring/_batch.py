@@ -116,8 +116,9 @@ class Batch:
         self.origin = max(self.origin, called)
 
     def add(self, increment: Increment, event: bytes, future: Future[Any] | None) -> None:
-        self._unsettled[len(self.events)] = increment, future
+        # A signal handler can flush between these lines, so the event must exist before its index.
         self.events.append(event)
+        self._unsettled[len(self.events) - 1] = increment, future
         self._bytes += len(event)
 
     def start_attempt(

@@ -320,6 +320,28 @@ final class ClientScenariosIT {
   }
 
   @Test
+  void sigtermFlushesAndThenEndsAProgramWithoutASignalHandler() {
+    createNamespaces("sigterm");
+    List<Service> services = start("sigterm", Settings.PATIENT);
+    cluster.process().pause();
+    try {
+      for (Service service : services) {
+        service.record("record", "key", 1_000);
+        service.ping();
+        service.sendSigterm();
+      }
+    } finally {
+      cluster.process().resume();
+    }
+
+    for (Service service : services) {
+      assertThat(service.awaitExit()).as("%s", service.library).isEqualTo(143);
+      assertThat(service.outcomes()).as("%s", service.library).isEmpty();
+      service.assertCountsMatchOutcomes(cluster.api());
+    }
+  }
+
+  @Test
   void incrementsSurviveACrashOrAreReported() throws IOException {
     List.of("crash", "late", "short").forEach(this::createNamespaces);
     List<Service> running = start("crash", Settings.PATIENT);

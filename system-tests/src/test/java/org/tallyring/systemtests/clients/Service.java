@@ -82,8 +82,17 @@ final class Service {
   /** Ends the program without closing its client, and returns its standard error. */
   String exit() {
     send("exit");
-    assertThat(process.awaitExit(TIMEOUT)).as(process.stderr()).isZero();
+    assertThat(awaitExit()).as(process.stderr()).isZero();
     return process.stderr();
+  }
+
+  /** Leaves standard input open, because the program exits normally at its end. */
+  void sendSigterm() {
+    ProcessHandle.of(process.pid()).orElseThrow().destroy();
+  }
+
+  int awaitExit() {
+    return process.awaitExit(TIMEOUT);
   }
 
   List<String> lines() {
