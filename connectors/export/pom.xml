@@ -44,10 +44,6 @@
       <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-csv</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.jerolba</groupId>
       <artifactId>carpet-record</artifactId>
     </dependency>

@@ -8,34 +8,19 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVPrinter;
-import org.apache.commons.csv.QuoteMode;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.name.SpreadsheetText;
 
 /**
- * Writes CSV with a header line.
+ * Writes CSV with a header line. Keys and label values are escaped as in the CSV of queries. An
+ * import recognizes the header, and reverses that.
  *
- * <p>Spreadsheets in some locales split cells at semicolons. So a formula is also escaped after a
- * semicolon, a tab or a line break, and such a key is quoted.
- *
- * @param forSpreadsheets whether to escape keys that a spreadsheet would evaluate as formulas, and
- *     to write a byte order mark, without which it assumes the locale's encoding
+ * @param forSpreadsheets whether to write a byte order mark, without which a spreadsheet assumes
+ *     the locale's encoding
  * @param by the names of the label columns
  */
 public record CsvFormat(boolean forSpreadsheets, List<String> by) implements FileFormat {
-
-  private static final CSVFormat FORMAT =
-      CSVFormat.DEFAULT.builder().setRecordSeparator('\n').get();
-
-  private static final CSVFormat QUOTED = FORMAT.builder().setQuoteMode(QuoteMode.ALL).get();
-
-  /** Spreadsheets also split at semicolons and tabs, depending on the locale. */
-  private static final Pattern OTHER_SEPARATOR = Pattern.compile("[;\\t]");
 
   private static final char BYTE_ORDER_MARK = '\uFEFF';
 
@@ -52,38 +37,31 @@ public record CsvFormat(boolean forSpreadsheets, List<String> by) implements Fil
     if (forSpreadsheets) {
       writer.write(BYTE_ORDER_MARK);
     }
-    CSVPrinter csv = new CSVPrinter(writer, FORMAT);
-    csv.printRecord(Stream.concat(COLUMNS.stream(), by.stream().map(FileFormat::labelColumn)));
+    writer.write(String.join(",", COLUMNS));
+    for (String label : by) {
+      writer.write("," + FileFormat.labelColumn(label));
+    }
+    writer.write('\n');
+    // Names and times need neither quotes nor escapes.
+    String windowCells =
+        "%s,%s,%s,%s,%s,"
+            .formatted(namespace, window.metric(), window.kind(), window.start(), window.end());
     return new Rows() {
       @Override
       public void write(RankedRow row, Map<String, String> labels) throws IOException {
-        FORMAT.print(namespace, writer, true);
-        for (Object value :
-            List.of(window.metric(), window.kind(), window.start(), window.end(), row.getRank())) {
-          FORMAT.print(value, writer, false);
-        }
-        printText(row.getKey().toStringUtf8(), writer);
-        FORMAT.print(Decimals.of(row.getCount(), scale), writer, false);
-        FORMAT.print(revision, writer, false);
+        writer.write(windowCells + row.getRank());
+        writer.write("," + SpreadsheetText.csvCell(row.getKey().toStringUtf8()));
+        writer.write("," + Decimals.of(row.getCount(), scale) + "," + revision);
         for (String value : labels.values()) {
-          printText(value, writer);
+          writer.write("," + SpreadsheetText.csvCell(value));
         }
-        FORMAT.println(writer);
+        writer.write('\n');
       }
 
       @Override
       public void close() throws IOException {
-        csv.close(true);
+        writer.close();
       }
     };
-  }
-
-  private void printText(String text, Writer writer) throws IOException {
-    if (forSpreadsheets) {
-      CSVFormat format = OTHER_SEPARATOR.matcher(text).find() ? QUOTED : FORMAT;
-      format.print(SpreadsheetText.escape(text), writer, false);
-    } else {
-      FORMAT.print(text, writer, false);
-    }
   }
 }

@@ -15,14 +15,15 @@ import org.tallyring.topology.window.WindowLevel;
 final class CsvFormatTest {
 
   @Test
-  void writesKeysVerbatim() throws IOException {
-    assertThat(written(new CsvFormat(false, List.of()), "=1+1", "a, \"b\"", "-5"))
+  void escapesFormulasByDefault() throws IOException {
+    assertThat(written(new CsvFormat(false, List.of()), "=1+1", "a, \"b\"", "'=1", "'a"))
         .isEqualTo(
             """
             namespace,metric,window,start,end,rank,key,count,revision
-            shop,clicks,day,1970-01-01T00:00:00Z,1970-01-02T00:00:00Z,1,=1+1,3,9
+            shop,clicks,day,1970-01-01T00:00:00Z,1970-01-02T00:00:00Z,1,'=1+1,3,9
             shop,clicks,day,1970-01-01T00:00:00Z,1970-01-02T00:00:00Z,2,"a, ""b""\",3,9
-            shop,clicks,day,1970-01-01T00:00:00Z,1970-01-02T00:00:00Z,3,-5,3,9
+            shop,clicks,day,1970-01-01T00:00:00Z,1970-01-02T00:00:00Z,3,''=1,3,9
+            shop,clicks,day,1970-01-01T00:00:00Z,1970-01-02T00:00:00Z,4,'a,3,9
             """);
   }
 

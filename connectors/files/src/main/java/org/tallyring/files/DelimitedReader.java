@@ -15,6 +15,7 @@ import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.RawRow;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.TextNormalizer;
+import org.tallyring.topology.name.SpreadsheetText;
 
 /**
  * Reads rows whose fields are separated by one character.
@@ -39,6 +40,12 @@ final class DelimitedReader implements RowReader, Positions.Fields {
 
   private static final Pattern OPENING_QUOTE = Pattern.compile("^\"|\\| *\"");
 
+  /**
+   * The header of {@code tally export} or of a ranking, which escape formulas. In any other file,
+   * an apostrophe is part of its cell.
+   */
+  private static final Pattern OWN_HEADER = Pattern.compile("(.*,)?rank,key,.+");
+
   private final InputColumns columns;
   private final char delimiter;
   private final boolean quoted;
@@ -48,6 +55,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   private final QuoteDetector detector;
   private final boolean detectsQuoting;
   private boolean warnedOfMerge;
+  private boolean escapesFormulas;
   private final Set<String> doubts = new HashSet<>();
 
   private @Nullable TableRows table;
@@ -112,6 +120,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     }
     expectedFieldsReason = "one for each column name";
     headerLine = columnNames.size() > 1 ? rows.lines.get(found).get(0).text() : "";
+    escapesFormulas = OWN_HEADER.matcher(headerLine).matches();
     rows.putBackAfter(found, handler);
     HeaderFinder.warnOfAmbiguities(
         columns, columnNames, rows.lines.get(found).get(0).number(), handler);
@@ -190,8 +199,12 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         noteOnce(DatabaseOutput.doubt(get(position), delimiter, columns), handler);
       }
     }
-    rows.emit(line.number(), this, fields, handler);
+    rows.emit(line.number(), unescaped(this), fields, handler);
     return true;
+  }
+
+  private Positions.Fields unescaped(Positions.Fields cells) {
+    return escapesFormulas ? position -> SpreadsheetText.unescape(cells.get(position)) : cells;
   }
 
   private void noteOnce(@Nullable String doubt, RowHandler handler) {
@@ -244,7 +257,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         noteOnce(DatabaseOutput.QUOTES, handler);
       }
       if (HeaderFinder.values(fields) > 0) {
-        rows.emit(line.number(), fields::get, fields.size(), handler);
+        rows.emit(line.number(), unescaped(fields::get), fields.size(), handler);
       }
       return true;
     }

@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.tallyring.proto.criterion.CriterionText;
@@ -26,8 +25,6 @@ import org.tallyring.topology.name.SpreadsheetText;
  * of its dimensions. A cell is a string, a number, or an empty string where there is no value.
  */
 public record ResultTable(List<String> columns, List<List<Object>> rows) {
-
-  private static final Pattern NEEDS_QUOTES = Pattern.compile("[\",;\\t\\r\\n]|^ | $");
 
   /** A column, as a function of the path from the root to a row. */
   private record Column(String name, Function<List<QueryRow>, Object> cell) {}
@@ -215,12 +212,6 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   }
 
   private static String csvCell(Object cell) {
-    if (!(cell instanceof String text)) {
-      return cell.toString();
-    }
-    String escaped = SpreadsheetText.escape(text);
-    return NEEDS_QUOTES.matcher(escaped).find()
-        ? '"' + escaped.replace("\"", "\"\"") + '"'
-        : escaped;
+    return cell instanceof String text ? SpreadsheetText.csvCell(text) : cell.toString();
   }
 }

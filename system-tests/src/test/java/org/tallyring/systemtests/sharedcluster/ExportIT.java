@@ -70,7 +70,9 @@ final class ExportIT {
 
   /** The export formats, each with the SQL table expression that reads it. */
   private enum Format {
-    CSV("read_csv('%s/clicks/hour/*.csv', types = {'key': 'VARCHAR'})"),
+    CSV(
+        "(select * replace (regexp_replace(key, '^''([=@-])', '\\1') as key)"
+            + " from read_csv('%s/clicks/hour/*.csv', quote = '\"', types = {'key': 'VARCHAR'}))"),
     JSONL("read_json('%s/clicks/hour/*.jsonl')"),
     PARQUET("read_parquet('%s/clicks/hour/*.parquet')"),
     POSTGRES("tally_counts");
