@@ -1,8 +1,8 @@
 package org.tallyring.cli.ingest;
 
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.TimeOption;
@@ -20,7 +20,7 @@ final class ArchiveReplayOptions {
       names = "--start",
       paramLabel = "TIME",
       description =
-          "The first event time to count, for example 2026-11-01 or 2026-11-01T07:15:00Z. Without an offset, in --time-zone.")
+          "The first event time to count, for example 2026-11-01 or 2026-11-01T07:15:00Z. Without an offset, in --time-zone, or for an event archive in the time zone of its namespace.")
   private @Nullable String start;
 
   @Option(
@@ -36,13 +36,16 @@ final class ArchiveReplayOptions {
           "With a restored namespace, and an event archive that has a gap or files from before 0.8.0: also count the increments that came from Kafka or a --source. Reading those sources again can then count twice, or skip the gap.")
   private boolean withSources;
 
-  ArchiveReplay.Settings settings() {
-    RowTimes times = times(null, ZoneOffset.UTC);
-    return new ArchiveReplay.Settings(
-        new ReplayPeriod(
-            Objects.requireNonNullElse(times.start(), ReplayPeriod.ALL.startMillis()),
-            Objects.requireNonNullElse(times.end(), ReplayPeriod.ALL.endMillis())),
-        withSources);
+  /** The settings of a replay, given the time zone of the archived namespace. */
+  Function<ZoneId, ArchiveReplay.Settings> settings() {
+    return zone -> {
+      RowTimes times = times(null, zone);
+      return new ArchiveReplay.Settings(
+          new ReplayPeriod(
+              Objects.requireNonNullElse(times.start(), ReplayPeriod.ALL.startMillis()),
+              Objects.requireNonNullElse(times.end(), ReplayPeriod.ALL.endMillis())),
+          withSources);
+    };
   }
 
   RowTimes times(@Nullable String at, ZoneId zone) {

@@ -3,7 +3,6 @@ package org.tallyring.cli.ingest;
 import com.google.common.base.Joiner;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -17,6 +16,7 @@ import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.option.TimeOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.connection.ServerConnection;
@@ -25,8 +25,8 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.ProtoTimes;
-import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
@@ -57,8 +57,6 @@ public final class RecordCommand implements Callable<Integer> {
   /** The retry timeout. It exceeds the time that the cluster needs to fail over a range. */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final String TIME_RULE = "a time in UTC such as 2012-07-04T07:15:00Z";
-
   private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
@@ -80,7 +78,8 @@ public final class RecordCommand implements Callable<Integer> {
   @Option(
       names = "--time",
       paramLabel = "TIME",
-      description = "The event time, for example 2012-07-04T07:15:00Z. Default: now.")
+      description =
+          "The event time, for example 2012-07-04T07:15:00Z. Without an offset, in the namespace's time zone. Default: now.")
   private @Nullable String time;
 
   @Option(
@@ -121,13 +120,6 @@ public final class RecordCommand implements Callable<Integer> {
     if (user != null) {
       increment.setUser(ByteString.copyFrom(NameArguments.user(user)));
     }
-    if (time != null) {
-      try {
-        increment.setEventTimeMillis(TimeText.parse(time).toEpochMilli());
-      } catch (DateTimeException e) {
-        throw CliException.usage("--time", time, TimeText.expected(time, TIME_RULE));
-      }
-    }
     if (eventId != null) {
       byte[] id = EventIdRules.parse(eventId);
       if (id == null) {
@@ -137,6 +129,11 @@ public final class RecordCommand implements Callable<Integer> {
     }
     String namespaceName = namespace.name();
     try (ServerConnection connection = server.connection()) {
+      if (time != null) {
+        increment.setEventTimeMillis(
+            TimeOption.millis(
+                "--time", time, () -> Namespaces.calendar(connection.namespace(namespaceName))));
+      }
       if (increment.getAmountsCount() == 0) {
         increment.setMetric(metric.name(connection, namespaceName));
       }

@@ -4,14 +4,16 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.function.Supplier;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.time.TimeText;
+import org.tallyring.topology.window.Calendar;
 
 /** Parses the value of an option that is a point in time. */
 public final class TimeOption {
 
   private static final String RULE =
-      "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
+      "a time in the years 1 to 9999, such as 2012-07-04 or 2012-07-04T07:15:00Z";
 
   private TimeOption() {}
 
@@ -22,6 +24,12 @@ public final class TimeOption {
             ? time
             : time.atZone(ZoneOffset.UTC).withZoneSameLocal(zone).toInstant())
         .toEpochMilli();
+  }
+
+  /** As {@link #millis(String, String)}, in a calendar that only a time without an offset needs. */
+  public static long millis(String option, String text, Supplier<Calendar> calendar) {
+    long millis = millis(option, text);
+    return TimeText.hasOffset(text) ? millis : calendar.get().firstAt(millis);
   }
 
   public static long millis(String option, String text) {

@@ -1,10 +1,13 @@
 package org.tallyring.export.archive;
 
 import java.io.IOException;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.tallyring.client.TallyringException;
@@ -54,6 +57,7 @@ public final class ArchiveReplay {
       Set<String> outdated) {}
 
   private final Archive archive;
+  private final ArchiveCommit last;
   private final ReplayTarget target;
   private final Settings settings;
   private final Rejections rejections;
@@ -63,16 +67,30 @@ public final class ArchiveReplay {
   private long leftOut;
   private boolean omittedRows;
 
-  /** The progress is the number of rows that are read, and of those to read. */
+  /**
+   * Reads the last commit of an archive.
+   *
+   * @param settings takes the time zone of the archived namespace
+   * @param progress takes the number of rows that are read, and of those to read
+   */
   public ArchiveReplay(
       ObjectStore store,
       ReplayTarget target,
-      Settings settings,
+      Function<ZoneId, Settings> settings,
       Rejections rejections,
-      BiConsumer<Long, Long> progress) {
+      BiConsumer<Long, Long> progress)
+      throws IOException {
     archive = new Archive(store);
+    long commits = archive.lastNumber();
+    if (commits == 0) {
+      throw ConnectorException.invalid(
+          "FILE", archive.describe(""), "the archive of `tally export --events`");
+    }
+    last = archive.read(commits);
     this.target = target;
-    this.settings = settings;
+    // An archive has the name of the zone, but not its rules.
+    String zone = last.getNamespace().getTimeZone().getName();
+    this.settings = settings.apply(zone.isEmpty() ? ZoneOffset.UTC : ZoneId.of(zone));
     this.rejections = rejections;
     this.progress = progress;
   }
@@ -82,12 +100,6 @@ public final class ArchiveReplay {
   }
 
   public Replay.Totals run() throws IOException {
-    long commits = archive.lastNumber();
-    if (commits == 0) {
-      throw ConnectorException.invalid(
-          "FILE", archive.describe(""), "the archive of `tally export --events`");
-    }
-    ArchiveCommit last = archive.read(commits);
     try (ServerConnection connection = target.connection()) {
       ArchiveCalls cluster = new ArchiveCalls(connection, target.deadline(), target.notes());
       cluster.connect();
@@ -96,7 +108,7 @@ public final class ArchiveReplay {
               .findDefinition(target.namespace())
               .orElse(NamespaceDefinition.getDefaultInstance());
       boolean recovers = Lineage.continues(existing, last.getNamespaceUidsList());
-      Work work = recovers ? recovery(cluster, last, existing) : recount(cluster, last, existing);
+      Work work = recovers ? recovery(cluster, existing) : recount(cluster, existing);
       work.positions.requireDisjoint(work.selection.name(), settings.period, recovers);
       NamespaceDefinition prepared =
           new TargetDefinition(cluster, target)
@@ -125,8 +137,7 @@ public final class ArchiveReplay {
     return omittedRows;
   }
 
-  private Work recovery(ArchiveCalls cluster, ArchiveCommit last, NamespaceDefinition existing)
-      throws IOException {
+  private Work recovery(ArchiveCalls cluster, NamespaceDefinition existing) throws IOException {
     Recovery recovery = new Recovery(archive, last, existing, settings);
     // The backup may have the positions of an earlier recovery.
     String source = sourceOf(last) + "/" + existing.getUid();
@@ -142,8 +153,7 @@ public final class ArchiveReplay {
         Set.of());
   }
 
-  private Work recount(ArchiveCalls cluster, ArchiveCommit last, NamespaceDefinition existing)
-      throws IOException {
+  private Work recount(ArchiveCalls cluster, NamespaceDefinition existing) throws IOException {
     NamespaceDefinition archived = last.getNamespace();
     ReplayedPositions positions =
         new ReplayedPositions(
@@ -169,7 +179,7 @@ public final class ArchiveReplay {
     // 0.6.0 did not complete one file before the next, and a snapshot captures its ranges at
     // different times.
     long complete =
-        Lineage.uids(existing).size() == 1 && commitOf(own.highest(), last).hasSummary()
+        Lineage.uids(existing).size() == 1 && commitOf(own.highest()).hasSummary()
             ? own.highest()
             : ReplayedPositions.NOTHING;
     for (MetricDefinition metric : archived.getMetricsList()) {
@@ -181,8 +191,8 @@ public final class ArchiveReplay {
         complete == ReplayedPositions.NOTHING
             ? ArchiveHistory.firstSince(
                 archive, last, settings.period.startMillis() - MAX_LEAD_MILLIS)
-            : commitOf(complete, last).getNumber();
-    ArchiveCommit reached = commitOf(positions.highest(), last);
+            : commitOf(complete).getNumber();
+    ArchiveCommit reached = commitOf(positions.highest());
     NamespaceDefinition then = reached.getNamespace();
     Set<String> outdated =
         existing.getMetricsList().stream()
@@ -207,7 +217,7 @@ public final class ArchiveReplay {
   }
 
   /** The commit that has a position; the last one if there is none. */
-  private ArchiveCommit commitOf(long position, ArchiveCommit last) throws IOException {
+  private ArchiveCommit commitOf(long position) throws IOException {
     return position == ReplayedPositions.NOTHING
         ? last
         : archive.read(
