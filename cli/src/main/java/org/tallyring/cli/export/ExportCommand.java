@@ -18,6 +18,7 @@ import org.tallyring.cli.option.TimeOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.export.CsvFormat;
@@ -30,8 +31,10 @@ import org.tallyring.export.PostgresTarget;
 import org.tallyring.export.Scope;
 import org.tallyring.export.archive.ArchiveExport;
 import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.storage.ObjectStore;
+import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,7 +46,7 @@ import picocli.CommandLine.Spec;
     name = "export",
     description = {
       "Exports the rankings of final windows to files or PostgreSQL, each window and"
-          + " revision once.",
+          + " revision once. Exits with 3 if counts are missing from the export.",
       "With --events, it archives every counted increment in Parquet files instead, exactly once."
     },
     footer = {
@@ -131,8 +134,8 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "TIME",
       description =
           "The start of the first window, or a time in it, for example 2012-07-04 or"
-              + " 2012-07-04T07:15:00Z. Without an offset, in UTC, even if the namespace has"
-              + " a time zone. Default: the oldest retained window.")
+              + " 2012-07-04T07:15:00Z. Without an offset, in the namespace's time zone."
+              + " Default: the oldest retained window.")
   private @Nullable String start;
 
   @Option(
@@ -166,8 +169,7 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Option(
       names = "--spreadsheet",
-      description =
-          "Write CSV for a spreadsheet: add a UTF-8 byte order mark, and put a ' before =, +, - or @ at the start of a key and after a semicolon, tab or line break in it.")
+      description = "Start each CSV file with a UTF-8 byte order mark, which Excel needs.")
   private boolean spreadsheet;
 
   @Option(
@@ -212,8 +214,8 @@ public final class ExportCommand implements Callable<Integer> {
       } else {
         printer.print(run.once());
       }
+      return follow || printer.isComplete() ? ExitCode.DONE : ExitCode.INPUT_REJECTED;
     }
-    return ExitCode.DONE;
   }
 
   private void archive() {
@@ -290,8 +292,11 @@ public final class ExportCommand implements Callable<Integer> {
     metrics.forEach(metric -> NameArguments.checked("--metric", metric));
     by.forEach(label -> NameArguments.checked("--by", label));
     long startMillis =
-        start == null ? WindowLevel.MIN_TIME_MILLIS : TimeOption.millis("--start", start);
-    long endMillis = end == null ? WindowLevel.MAX_TIME_MILLIS : TimeOption.millis("--end", end);
+        start == null
+            ? WindowLevel.MIN_TIME_MILLIS
+            : TimeOption.millis("--start", start, this::calendar);
+    long endMillis =
+        end == null ? WindowLevel.MAX_TIME_MILLIS : TimeOption.millis("--end", end, this::calendar);
     if (startMillis >= endMillis) {
       throw CliException.usage("--end", end == null ? "now" : end, "a time after --start");
     }
@@ -304,6 +309,12 @@ public final class ExportCommand implements Callable<Integer> {
         k == null ? Scope.ALL : k,
         filters(),
         by);
+  }
+
+  private Calendar calendar() {
+    try (ServerConnection connection = server.connection()) {
+      return Namespaces.calendar(connection.namespace(namespace.name()));
+    }
   }
 
   private List<Filter> filters() {

@@ -18,12 +18,17 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   /** Without a terminal, a line stands in for the progress bar after this many windows. */
   private static final int WINDOWS_PER_LINE = 500;
 
+  /** Until an export has caught up, further incomplete windows are only counted. */
+  private static final int MAX_INCOMPLETE_NOTES = 10;
+
   private final Console console;
   private final OutputFormat format;
   private final boolean timeGiven;
   private final TaskProgress progress;
   private boolean caughtUp;
   private long probed;
+  private long incomplete;
+  private boolean missedWindows;
 
   /**
    * Creates a printer.
@@ -97,10 +102,33 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
             + " before "
             + oldestRetained.start();
     if (missed) {
-      console.note(windows + " expired before all of them were exported; export more often");
+      missedWindows = true;
+      console.note(
+          windows
+              + " expired before all of them were exported; export more often, or export longer windows");
     } else if (timeGiven) {
       console.note(windows + " have expired");
     }
+  }
+
+  @Override
+  public void incomplete(MetricWindow window, String reason) {
+    if (++incomplete <= MAX_INCOMPLETE_NOTES || caughtUp) {
+      console.note(
+          "%s %s of %s %s".formatted(window.kind(), window.start(), window.metric(), reason));
+    }
+  }
+
+  @Override
+  public void frozen(MetricWindow last) {
+    console.note(
+        "%ss of %s before %s are older than the key TTL, so they stay as exported, without later corrections and deletions"
+            .formatted(last.kind(), last.metric(), last.end()));
+  }
+
+  /** Whether the target has all counts that were requested. */
+  boolean isComplete() {
+    return incomplete == 0 && !missedWindows;
   }
 
   @Override
@@ -123,6 +151,9 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
 
   void print(List<ExportedSeries> all) {
     progress.close();
+    if (incomplete > MAX_INCOMPLETE_NOTES) {
+      console.note("omitted " + (incomplete - MAX_INCOMPLETE_NOTES) + " more such notes");
+    }
     Listing listing =
         new Listing("exported", "metric", "window", "start", "end", "windows", "written", "keys");
     for (ExportedSeries series : all) {

@@ -109,9 +109,33 @@ public final class DirectoryTarget implements ExportTarget {
   }
 
   @Override
+  public boolean has(MetricWindow window) {
+    String file = fileOf(window);
+    try {
+      return revisions().containsKey(window)
+          || store.list(file.substring(0, file.lastIndexOf('/') + 1)).containsKey(file);
+    } catch (IOException e) {
+      throw failure(store.describe(file), e);
+    }
+  }
+
+  private String fileOf(MetricWindow window) {
+    return window.name() + "." + format.extension();
+  }
+
+  @Override
   public Writing begin(MetricWindow window, long revision, int scale) {
     try {
       return new FileWriting(window, revision, scale);
+    } catch (IOException e) {
+      throw failure(store.describe(""), e);
+    }
+  }
+
+  @Override
+  public void mark(MetricWindow window, long sentinel) {
+    try {
+      manifest.put(window, sentinel);
     } catch (IOException e) {
       throw failure(store.describe(""), e);
     }
@@ -138,7 +162,7 @@ public final class DirectoryTarget implements ExportTarget {
 
     FileWriting(MetricWindow window, long revision, int scale) throws IOException {
       this.window = window;
-      this.file = window.name() + "." + format.extension();
+      this.file = fileOf(window);
       this.revision = revision;
       format.prepare(store, scale);
       part = store.scratchFile();

@@ -1,17 +1,21 @@
 package org.tallyring.export;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -23,7 +27,12 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Writes each final window whose current revision the target lacks. */
+/**
+ * Writes each final window whose current revision the target lacks.
+ *
+ * <p>The expiry of a key raises revisions as a deletion does, and the cluster does not record which
+ * of the two removed a key. So a window is frozen in the target once a key TTL can have reached it.
+ */
 final class Export {
 
   /**
@@ -40,6 +49,9 @@ final class Export {
 
   /** The attempts to write a window whose page cursor expires. */
   private static final int MAX_ATTEMPTS = 5;
+
+  /** Covers event times ahead of the clock, and the time that it takes to read a window. */
+  private static final Duration EXPIRY_MARGIN = Duration.ofMinutes(30);
 
   private final ExportedRankings rankings;
   private final ExportTarget target;
@@ -93,6 +105,14 @@ final class Export {
         listener.progress(++done, total);
       }
       series.missing().clear();
+      target
+          .revisions()
+          .subMap(series.last().at(Long.MIN_VALUE), true, series.last(), true)
+          .entrySet()
+          .stream()
+          .filter(stored -> stored.getValue() == ExportTarget.FROZEN)
+          .max(Map.Entry.comparingByKey())
+          .ifPresent(stored -> listener.frozen(stored.getKey()));
     }
     return allSeries;
   }
@@ -185,12 +205,15 @@ final class Export {
     MetricWindow firstRetained = wanted.at(rankings.firstRetainedStart(wanted));
     if (firstRetained.startMillis() > wanted.startMillis()) {
       @Nullable MetricWindow done = target.revisions().floorKey(last);
+      long expiredEnd = Math.min(firstRetained.startMillis(), last.endMillis());
+      // A first export requests expired windows only with a start, or with an end among them.
+      boolean requested =
+          scope.startMillis() > WindowLevel.MIN_TIME_MILLIS || expiredEnd == last.endMillis();
       listener.retired(
           firstRetained,
-          done != null
-              && done.metric().equals(last.metric())
-              && done.level() == last.level()
-              && done.endMillis() < firstRetained.startMillis());
+          done != null && done.metric().equals(last.metric()) && done.level() == last.level()
+              ? done.endMillis() < expiredEnd
+              : requested);
     }
   }
 
@@ -214,7 +237,7 @@ final class Export {
           storedRevision == null
               ? !isEmpty || window.equals(series.last())
               : storedRevision != revision;
-      if (isMissing) {
+      if (!isFrozen(window) && (isMissing || mayLackExpiredKeys(window, response.getLabel()))) {
         series.missing().add(new ExportedSeries.MissingWindow(window, revision));
       }
       visited.add(window);
@@ -250,10 +273,25 @@ final class Export {
     Collections.sort(series.missing());
   }
 
+  private boolean isFrozen(MetricWindow window) {
+    return Objects.equals(target.revisions().get(window), ExportTarget.FROZEN);
+  }
+
+  /**
+   * A key expires when its last increment is before the UTC day that contains now minus the TTL.
+   */
+  private boolean mayLackExpiredKeys(MetricWindow window, AnswerLabel label) {
+    return definition.hasKeyTtlMillis()
+        && Instant.ofEpochMilli(
+                ProtoTimes.millis(label.getAsOfTime()) - definition.getKeyTtlMillis())
+            .plus(EXPIRY_MARGIN)
+            .truncatedTo(ChronoUnit.DAYS)
+            .isAfter(window.start());
+  }
+
   private boolean hasLabeledRows(MetricWindow window) {
     try {
-      return !(scope.by().isEmpty() && scope.where().isEmpty())
-          && !firstPage(window).rows().isEmpty();
+      return scope.usesLabels() && !firstPage(window).rows().isEmpty();
     } catch (ConnectorException failure) {
       if (ExportedRankings.isWindowExpired(failure)) {
         return false;
@@ -291,6 +329,10 @@ final class Export {
       page = firstPage(window);
     }
     long revision = page.label().getRevision();
+    if (isFrozen(window) || (mayLackExpiredKeys(window, page.label()) && target.has(window))) {
+      target.mark(window, ExportTarget.FROZEN);
+      return;
+    }
     @Nullable Long storedRevision = target.revisions().get(window);
     if (storedRevision != null && storedRevision == revision) {
       return;
@@ -308,6 +350,27 @@ final class Export {
         series.countWritten(rows);
         listener.written(window, revision, rows);
       }
+    }
+    reportIfIncomplete(window, page.label());
+  }
+
+  private void reportIfIncomplete(MetricWindow window, AnswerLabel label) {
+    if (scope.usesLabels() && label.getMaxError() != 0) {
+      listener.incomplete(
+          window,
+          "lacks %s whose labels are unknown, because a label had too many values. An export without --where and --by is complete"
+              .formatted(
+                  label.getValues()
+                      ? "values"
+                      : "a count of " + Decimals.of(label.getMaxError(), label.getScale())));
+      // Otherwise the next run would skip the window, and succeed.
+      target.mark(window, ExportTarget.OUTDATED);
+    }
+    if (mayLackExpiredKeys(window, label)) {
+      listener.incomplete(
+          window,
+          "may lack keys that the key TTL has deleted. Export shorter windows more often, or remove the TTL");
+      target.mark(window, ExportTarget.FROZEN);
     }
   }
 

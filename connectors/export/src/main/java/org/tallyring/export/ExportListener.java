@@ -18,9 +18,16 @@ public interface ExportListener {
    * Reports that requested windows have expired in the cluster.
    *
    * @param firstRetained the first window that is still retained
-   * @param missed whether there is a gap between the last exported window and {@code firstRetained}
+   * @param missed whether the target lacks some of them: those after its last window, or those of
+   *     an explicit period
    */
   void retired(MetricWindow firstRetained, boolean missed);
+
+  /** Reports a window that is written with fewer counts than it had, or may be. */
+  void incomplete(MetricWindow window, String reason);
+
+  /** Reports the latest window of a series that a key TTL excludes from further exports. */
+  void frozen(MetricWindow last);
 
   /** Reports a sliding-window metric, which has no windows to export. */
   void skippedSlidingMetric(String metric);

@@ -13,8 +13,19 @@ public interface ExportTarget extends AutoCloseable {
   /** A sentinel revision for a stored window that must be rewritten. */
   long OUTDATED = -1;
 
+  /**
+   * A sentinel revision for a stored window that is never rewritten, because the cluster may have
+   * lost keys of it to a key TTL. It outlasts that TTL, a restore and a change of options.
+   */
+  long FROZEN = Long.MAX_VALUE;
+
   /** The stored revision of each window. */
   NavigableMap<MetricWindow, Long> revisions();
+
+  /** Whether the window is stored, even if its revision was lost. */
+  default boolean has(MetricWindow window) {
+    return revisions().containsKey(window);
+  }
 
   /**
    * Starts to replace a window atomically. Readers see the old rows until {@link Writing#finish}.
@@ -23,6 +34,9 @@ public interface ExportTarget extends AutoCloseable {
    * @return null if a concurrent export has written this revision or a later one
    */
   @Nullable Writing begin(MetricWindow window, long revision, int scale);
+
+  /** Replaces the revision of a stored window with a sentinel, and keeps its rows. */
+  void mark(MetricWindow window, long sentinel);
 
   /** Persists the revisions and releases the target. */
   @Override

@@ -88,7 +88,8 @@ final class Manifest {
         .forEach(
             (name, revision) ->
                 manifest.revisions.put(
-                    MetricWindow.named(name, calendar), same ? revision : ExportTarget.OUTDATED));
+                    MetricWindow.named(name, calendar),
+                    same || revision == ExportTarget.FROZEN ? revision : ExportTarget.OUTDATED));
     return manifest;
   }
 

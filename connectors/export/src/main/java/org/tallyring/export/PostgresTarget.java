@@ -95,6 +95,12 @@ public final class PostgresTarget implements ExportTarget {
          or known.rows <> excluded.rows
       """;
 
+  private static final String MARK_WINDOW =
+      """
+      update tally_windows set revision = %s
+      where namespace = ? and metric = ? and "window" = ? and start = ?
+      """;
+
   private static final String UPSERT_COUNTS =
       """
       insert into tally_counts
@@ -231,7 +237,9 @@ public final class PostgresTarget implements ExportTarget {
           long start = windows.getObject(3, OffsetDateTime.class).toInstant().toEpochMilli();
           revisions.put(
               new MetricWindow(windows.getString(1), level, start, calendar),
-              windows.getBoolean(5) ? windows.getLong(4) : OUTDATED);
+              windows.getBoolean(5) || windows.getLong(4) == FROZEN
+                  ? windows.getLong(4)
+                  : OUTDATED);
         }
       }
     }
@@ -258,6 +266,20 @@ public final class PostgresTarget implements ExportTarget {
         return null;
       }
       return new TransactionWriting(window, revision, scale);
+    } catch (SQLException e) {
+      throw failure(address, e);
+    }
+  }
+
+  @Override
+  public void mark(MetricWindow window, long sentinel) {
+    reconnectIfDropped();
+    try (PreparedStatement statement =
+        connection.prepareStatement(MARK_WINDOW.formatted(sentinel))) {
+      setWindow(statement, window);
+      statement.executeUpdate();
+      connection.commit();
+      revisions.put(window, sentinel);
     } catch (SQLException e) {
       throw failure(address, e);
     }

@@ -46,6 +46,10 @@ public record Scope(
     return Subject.rows(layout + (by.isEmpty() ? "" : Subject.BY + String.join(",", by)), where);
   }
 
+  boolean usesLabels() {
+    return !(by.isEmpty() && where.isEmpty());
+  }
+
   boolean hasMetric(String metric) {
     return metrics.isEmpty() || metrics.contains(metric);
   }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,16 @@ final class ExportRunTest {
           @Override
           public void retired(MetricWindow firstRetained, boolean missed) {
             notifications.add((missed ? "missed " : "retired ") + firstRetained.name());
+          }
+
+          @Override
+          public void incomplete(MetricWindow window, String reason) {
+            notifications.add("incomplete " + window.name());
+          }
+
+          @Override
+          public void frozen(MetricWindow last) {
+            notifications.add("frozen " + last.name());
           }
 
           @Override
@@ -290,6 +301,77 @@ final class ExportRunTest {
     export(Scope.ALL);
     assertThat(notifications).containsExactly("missed clicks/hour/2023-11-17T00");
     assertThat(files()).containsOnlyKeys("2023-11-14T13.jsonl");
+  }
+
+  @Test
+  void aKeyTtlFreezesOnlyTheWindowsThatItCanHaveReached() throws IOException {
+    rankings.count(22, 0, Map.of("a", 5L));
+    rankings.count(23, 0, Map.of("b", 5L));
+    rankings.count(24, 0, new TreeMap<>(Map.of("b", 5L, "c", 4L)));
+    export(Scope.ALL);
+    notifications.clear();
+
+    // Keys that were idle since 2023-11-14T00:00Z expire, and a is deleted.
+    rankings.setKeyTtl(Duration.ofHours(1_005));
+    rankings.count(22, 1, Map.of());
+    rankings.count(23, 1, Map.of());
+    rankings.count(24, 1, Map.of("c", 4L));
+    export(Scope.ALL);
+
+    assertThat(notifications)
+        .containsExactly("clicks/hour/2023-11-14T00 1 0", "frozen clicks/hour/2023-11-13T23");
+    assertThat(files())
+        .isEqualTo(
+            Map.of(
+                "2023-11-13T22.jsonl",
+                List.of("b=5", "c=4"),
+                "2023-11-13T23.jsonl",
+                List.of("b=5")));
+  }
+
+  @Test
+  void aFrozenWindowOutlastsTheTtlARestoreAndOtherOptions() throws IOException {
+    rankings.count(30, 0, Map.of("a", 5L));
+    export(Scope.ALL);
+    rankings.setKeyTtl(Duration.ofHours(1_005));
+    export(Scope.ALL);
+
+    rankings.count(30, 1, Map.of());
+    rankings.setKeyTtl(null);
+    export(Scope.ALL);
+    export(3);
+    rankings.replaceNamespace();
+    export(3);
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-13T16.jsonl", List.of("a=5")));
+  }
+
+  @Test
+  void expiredKeysStayInFilesWhoseManifestIsLost() throws IOException {
+    rankings.count(30, 0, Map.of("a", 5L));
+    export(Scope.ALL);
+    Files.delete(exportDirectory.resolve("manifest-jsonl.json"));
+
+    rankings.setKeyTtl(Duration.ofHours(1_005));
+    rankings.count(30, 1, Map.of());
+    export(Scope.ALL);
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-13T16.jsonl", List.of("a=5")));
+  }
+
+  @Test
+  void reportsWindowsThatAKeyTtlHasReachedBeforeTheirFirstExport() {
+    rankings.setKeyTtl(Duration.ofHours(1_005));
+    rankings.count(1, 0, Map.of("a", 5L));
+    rankings.count(30, 1, Map.of("a", 5L));
+    rankings.count(31, 1, Map.of());
+
+    export(Scope.ALL);
+
+    assertThat(notifications)
+        .filteredOn(each -> each.startsWith("incomplete"))
+        .containsExactly(
+            "incomplete clicks/hour/2023-11-13T15", "incomplete clicks/hour/2023-11-13T16");
   }
 
   @Test

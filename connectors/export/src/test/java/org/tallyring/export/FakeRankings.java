@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -61,6 +62,7 @@ final class FakeRankings implements AutoCloseable {
   private volatile long latest = LATEST;
   private final AtomicInteger uid = new AtomicInteger(1);
   private volatile long retainedFrom;
+  private volatile @Nullable Duration keyTtl;
   private final AtomicInteger cursorsToExpire = new AtomicInteger();
 
   private record Hour(long revision, List<RankedRow> rows) {}
@@ -104,6 +106,11 @@ final class FakeRankings implements AutoCloseable {
   void expireHoursBefore(int before) {
     retainedFrom = hour(before);
     hours.headMap(retainedFrom).clear();
+  }
+
+  /** Sets or removes the key TTL. The server's clock is 1,000 hours after {@link #LATEST}. */
+  void setKeyTtl(@Nullable Duration ttl) {
+    keyTtl = ttl;
   }
 
   /** Replaces the namespace with an empty one of the same name. */
@@ -152,16 +159,16 @@ final class FakeRankings implements AutoCloseable {
     @Override
     public void getNamespace(
         GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> observer) {
-      reply(
-          observer,
-          GetNamespaceResponse.newBuilder()
-              .setNamespace(
-                  NamespaceDefinition.newBuilder()
-                      .setName(request.getName())
-                      .setUid(uid.get())
-                      .addMetrics(
-                          MetricDefinition.newBuilder().setName("clicks").addLabels("country")))
-              .build());
+      NamespaceDefinition.Builder namespace =
+          NamespaceDefinition.newBuilder()
+              .setName(request.getName())
+              .setUid(uid.get())
+              .addMetrics(MetricDefinition.newBuilder().setName("clicks").addLabels("country"));
+      @Nullable Duration ttl = keyTtl;
+      if (ttl != null) {
+        namespace.setKeyTtlMillis(ttl.toMillis());
+      }
+      reply(observer, GetNamespaceResponse.newBuilder().setNamespace(namespace).build());
     }
   }
 
