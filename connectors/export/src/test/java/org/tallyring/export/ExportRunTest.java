@@ -348,15 +348,15 @@ final class ExportRunTest {
 
   @Test
   void expiredKeysStayInFilesWhoseManifestIsLost() throws IOException {
-    rankings.count(30, 0, Map.of("a", 5L));
+    rankings.count(30, 0, new TreeMap<>(Map.of("a", 5L, "b", 4L)));
     export(Scope.ALL);
     Files.delete(exportDirectory.resolve("manifest-jsonl.json"));
 
     rankings.setKeyTtl(Duration.ofHours(1_005));
-    rankings.count(30, 1, Map.of());
+    rankings.count(30, 1, Map.of("b", 4L));
     export(Scope.ALL);
 
-    assertThat(files()).isEqualTo(Map.of("2023-11-13T16.jsonl", List.of("a=5")));
+    assertThat(files()).isEqualTo(Map.of("2023-11-13T16.jsonl", List.of("a=5", "b=4")));
   }
 
   @Test
