@@ -1,10 +1,14 @@
 package org.tallyring.aggregator.query;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -13,10 +17,12 @@ import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.TimedScan;
@@ -105,33 +111,62 @@ record EarlierRanks(QueryPlan plan, QueryScans scans) {
   }
 
   /**
-   * With zeros, adds the earlier counts of present keys that failed the conditions then. They would
-   * otherwise show 0, like the keys that had no count.
+   * Adds the earlier counts of present keys that had no rank then, because they failed a condition,
+   * or the value that they are ranked by was 0 or undefined. They would otherwise show 0, like the
+   * keys that had no count.
    */
   private CompletableFuture<PeriodResult> withUnrankedKeysOf(
       PeriodResult earlier, PeriodResult present) {
-    ScanPlan scan = earlier.time().scan();
-    if (!scan.getZeros() || scan.getConditionsCount() == 0) {
-      return CompletableFuture.completedFuture(earlier);
-    }
-    List<ByteString> keys =
-        present.keyRows().values().stream()
-            .flatMap(List::stream)
-            .map(QueryRow::getKey)
-            .distinct()
-            .toList();
-    if (keys.isEmpty()) {
-      return CompletableFuture.completedFuture(earlier);
-    }
     TimedScan time = earlier.time();
-    return scans
-        .lookUp(time.withScan(scan.toBuilder().clearConditions().build(), time.endMillis()), keys)
-        .thenApply(
-            lookup ->
-                new PeriodResult(
-                    time,
-                    earlier.scan(),
-                    KeyRows.concat(earlier.keyRows(), KeyRows.unranked(plan, lookup)),
-                    earlier.rangesTotal()));
+    List<ByteString> keys = unrankedKeys(earlier, present);
+    CompletableFuture<Map<GroupId, List<QueryRow>>> rows =
+        CompletableFuture.completedFuture(earlier.keyRows());
+    for (ScanPlan ranking : keys.isEmpty() ? List.<ScanPlan>of() : otherRankings(time.scan())) {
+      rows =
+          rows.thenCombine(
+              scans.lookUp(time.withScan(ranking, time.endMillis()), keys),
+              (known, lookup) -> KeyRows.concat(known, KeyRows.unranked(plan, lookup)));
+    }
+    return rows.thenApply(
+        all -> new PeriodResult(time, earlier.scan(), all, earlier.rangesTotal()));
+  }
+
+  /** The present keys that lack an earlier row in any group. The groups of both times match. */
+  private static List<ByteString> unrankedKeys(PeriodResult earlier, PeriodResult present) {
+    Set<ByteString> keys = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+    present
+        .keyRows()
+        .keySet()
+        .forEach(group -> keys.addAll(Sets.difference(keys(present, group), keys(earlier, group))));
+    return List.copyOf(keys);
+  }
+
+  private static Set<ByteString> keys(PeriodResult result, GroupId group) {
+    return result.keyRows().getOrDefault(group, List.of()).stream()
+        .map(QueryRow::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * One ranking without conditions for each count that a row shows, so that a key with any count is
+   * in one of them. A single scan with zeros would return every key in every group.
+   */
+  private List<ScanPlan> otherRankings(ScanPlan scan) {
+    ScanPlan byCount = scan.toBuilder().clearConditions().clearScoring().build();
+    Set<ScanPlan> rankings = new LinkedHashSet<>(List.of(byCount));
+    for (int column : Iterables.concat(plan.included(), scan.getScoring().getColumnsList())) {
+      // Shards do not score by a metric that lacks some keys.
+      if (column > 0 && !isOfHeavyHitters(scan.getColumns(column))) {
+        ScanPlan.Builder byColumn = byCount.toBuilder().clearFirstTies();
+        byColumn.getScoringBuilder().addColumns(column).addWeightsMicros(1);
+        rankings.add(byColumn.build());
+      }
+    }
+    rankings.remove(scan);
+    return List.copyOf(rankings);
+  }
+
+  private boolean isOfHeavyHitters(ScanColumn column) {
+    return Namespaces.metric(plan.namespace(), column.getMetric()).orElseThrow().hasHeavyHitters();
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.Probe;
@@ -86,22 +87,29 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
 
   /**
    * The rows of the keys that have counts but no rank, because a condition or a score excludes
-   * them. Only the sums of a lookup have those counts, so each such key needs its own.
+   * them. Only the sums of a lookup without conditions have those counts, so each such key needs
+   * its own.
    */
   private CompletableFuture<Map<GroupId, List<QueryRow>>> unranked(
       TimedScan time, List<ByteString> keys, ScanResponse lookup) {
+    ScanPlan scan = time.scan();
+    TimedScan unconditional =
+        time.withScan(scan.toBuilder().clearConditions().clearRankKeys().build(), time.endMillis());
+    List<Probe> ranked = KeyRows.probes(lookup, (group, any) -> true);
     if (keys.size() == 1) {
-      return CompletableFuture.completedFuture(KeyRows.unranked(plan, keys.get(0), lookup));
+      Set<GroupId> groups = ranked.stream().map(Probe::getGroup).collect(Collectors.toSet());
+      return (scan.getConditionsCount() == 0
+              ? CompletableFuture.completedFuture(lookup)
+              : scans.lookUp(unconditional, keys))
+          .thenApply(own -> KeyRows.unranked(plan, keys.get(0), own, groups));
     }
     CompletableFuture<Map<GroupId, List<QueryRow>>> rows =
         CompletableFuture.completedFuture(Map.of());
-    ScanPlan scan = time.scan();
     if (scan.getColumnsCount() > 1 || scan.getConditionsCount() > 0 || scan.hasScoring()) {
       Set<ByteString> missing = new HashSet<>(keys);
-      KeyRows.probes(lookup, (group, any) -> true)
-          .forEach(ranked -> missing.remove(ranked.getRow().getKey()));
+      ranked.forEach(probe -> missing.remove(probe.getRow().getKey()));
       for (List<ByteString> some : Iterables.partition(missing, CONCURRENT_LOOKUPS)) {
-        rows = rows.thenCompose(earlier -> withLookups(earlier, time, some));
+        rows = rows.thenCompose(earlier -> withLookups(earlier, unconditional, some));
       }
     }
     return rows;
@@ -114,7 +122,9 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
     for (ByteString key : keys) {
       rows =
           rows.thenCombine(
-              scans.lookUp(time, List.of(key)).thenApply(own -> KeyRows.unranked(plan, key, own)),
+              scans
+                  .lookUp(time, List.of(key))
+                  .thenApply(own -> KeyRows.unranked(plan, key, own, Set.of())),
               KeyRows::concat);
     }
     return rows;

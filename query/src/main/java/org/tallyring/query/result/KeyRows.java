@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
@@ -55,13 +56,17 @@ public final class KeyRows {
     return rows;
   }
 
-  /** The rows of each group, with rank 0. */
+  /** The rows of each group, with rank 0. The scan may have ranked them by another score. */
   public static Map<GroupId, List<QueryRow>> unranked(QueryPlan plan, ScanResponse scan) {
     return scan.getGroupsList().stream()
         .collect(
             Collectors.toMap(
                 ScanGroup::getId,
-                group -> group.getRowsList().stream().map(row -> row(plan, row, 0)).toList()));
+                group -> group.getRowsList().stream().map(row -> unranked(plan, row)).toList()));
+  }
+
+  private static QueryRow unranked(QueryPlan plan, KeyRow row) {
+    return measures(plan, Longs.toArray(row.getCountsList())).setKey(row.getKey()).build();
   }
 
   /** The rows of each group, followed by more. Of two rows with one key, results use the first. */
@@ -152,11 +157,11 @@ public final class KeyRows {
     }
   }
 
-  /** The one key of a lookup, with rank 0, in each group in which it is not ranked. */
+  /** The one key of a lookup, with rank 0, in each group but those in which it is ranked. */
   public static Map<GroupId, List<QueryRow>> unranked(
-      QueryPlan plan, ByteString key, ScanResponse lookup) {
+      QueryPlan plan, ByteString key, ScanResponse lookup, Set<GroupId> ranked) {
     return lookup.getGroupsList().stream()
-        .filter(group -> group.getRowsCount() == 0)
+        .filter(group -> !ranked.contains(group.getId()))
         .collect(
             Collectors.toMap(
                 ScanGroup::getId,

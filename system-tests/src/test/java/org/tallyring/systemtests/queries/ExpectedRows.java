@@ -187,18 +187,18 @@ final class ExpectedRows {
         "below", items.stream().skip(position + 1L).limit(position < 0 ? 0 : neighbors).toList());
   }
 
-  /** With zeros, the keys that fail the conditions follow with their counts and rank 0. */
+  /** The keys without a rank follow with their counts and rank 0. */
   private List<Ranked> earlierKeys(Groups groups, GroupId id) {
     List<Ranked> keys = new ArrayList<>(ranker.rank(groups.keys(id)));
-    if (query.has("zeros") && !query.option("score").contains("/")) {
-      groups.keysBeforeConditions(id).forEach(sums -> keys.add(new Ranked(sums, 0)));
-    }
+    groups.keysBeforeConditions(id).forEach(sums -> keys.add(new Ranked(sums, 0)));
     return keys;
   }
 
   private Map<String, Object> ownRank(Groups groups, GroupId id) {
     List<Sums> own =
-        groups.keys(id).stream().filter(key -> key.name().equals(query.key())).toList();
+        groups.keysBeforeConditions(id).stream()
+            .filter(key -> key.name().equals(query.key()))
+            .toList();
     Map<String, Object> fields = measures(Sums.of(query.key(), own));
     fields.put("rank", Ranker.find(ranker.rank(groups.keys(id)), query.key()).rank());
     return fields;
