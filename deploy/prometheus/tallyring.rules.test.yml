@@ -86,7 +86,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "critical"}
             exp_annotations:
-              summary: "Results from a:1 are incomplete: ranges are missing."
+              summary: "Queries at a:1 fail: ranges are missing."
               runbook: docs/guides/runbooks.md#tallyringanswerslackranges
 
   - name: TallyringAnswersAreOld

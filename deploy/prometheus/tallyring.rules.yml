@@ -23,7 +23,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Results from {{ $labels.instance }} are incomplete: ranges are missing."
+          summary: "Queries at {{ $labels.instance }} fail: ranges are missing."
           runbook: docs/guides/runbooks.md#tallyringanswerslackranges
 
       - alert: TallyringAnswersAreOld

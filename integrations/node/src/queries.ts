@@ -44,6 +44,9 @@ export interface QueryParameters {
   baseline_hours?: number;
   expected?: boolean;
   min_score?: number;
+  /** Omit ranges that do not respond, instead of retrying. See `ranges_included`. */
+  allow_partial?: boolean;
+  /** The default. `false` has no effect. */
   require_complete?: boolean;
 }
 

@@ -16,7 +16,23 @@ from tallyring import Client, TallyringError
 from tallyring._transport import Server
 
 
+def sent(fields):
+    """The fields of a query besides the demand for a complete result, which it must have."""
+    others = dict(fields)
+    assert others.pop("require_complete") in (True, "true")
+    return others
+
+
 class QueryTest(ClientTestCase):
+    def test_a_query_demands_a_complete_result_unless_it_allows_a_partial_one(self):
+        client = self.client()
+        client.total("m", allow_partial=False, require_complete=False)
+        client.total("m", allow_partial=True)
+        self.assertEqual(
+            [request.parameters for request in self.server.requests],
+            [{"require_complete": "true"}, {"allow_partial": "true"}],
+        )
+
     @mock.patch("tallyring._transport.backoff", lambda _: 0)
     def test_shed_queries_are_retried_only_within_a_budget(self):
         self.server.default = 429, {"reason": "OVERLOADED", "limit": "load"}
@@ -39,7 +55,10 @@ class QueryTest(ClientTestCase):
         client.funnel(["view", "buy"])
         prefix = len("/v1/namespaces/default/")
         self.assertEqual(
-            [(request.path[prefix:], request.parameters) for request in self.server.requests],
+            [
+                (request.path[prefix:], sent(request.body or request.parameters))
+                for request in self.server.requests
+            ],
             [
                 ("metrics/m/top-k", {"k": "3", "where": "a=b,c>1", "zeros": "true"}),
                 ("metrics/m/total", {"start": "2024-05-02T00:00:00+00:00"}),
@@ -50,7 +69,7 @@ class QueryTest(ClientTestCase):
                 ("metrics/m/trending", {"min_count": "0.10"}),
                 ("metrics/m/anomalies", {"key": "a", "min_score": "5"}),
                 ("metrics/m/cohorts", {}),
-                ("query", {}),
+                ("query", {"steps": ["view", "buy"]}),
             ],
         )
         self.assertEqual(len({request.client_port for request in self.server.requests}), 1)
@@ -63,7 +82,7 @@ class QueryTest(ClientTestCase):
         client.top_k(**query, k=None)
         client.ranking(**query, page_size=5)
         self.assertEqual(
-            [request.body for request in self.server.requests],
+            [sent(request.body) for request in self.server.requests],
             [query | {"by": "key", "k": 1000}, query | {"page_size": 5}],
         )
 
@@ -72,7 +91,7 @@ class QueryTest(ClientTestCase):
         self.assertEqual(asyncio.run(client.aio.ranks("m", []))["items"], [])
         client.ranks("m", ["a,b"], ties="equal")
         self.assertEqual(
-            [request.body for request in self.server.requests],
+            [sent(request.body) for request in self.server.requests],
             [{"metric": "m", "ranks_of": ["a,b"], "ties": "equal"}],
         )
 
@@ -92,12 +111,12 @@ class QueryTest(ClientTestCase):
         client.rank("m", "a", except_=many)
         requests = self.server.requests
         self.assertEqual(
-            [request.parameters for request in requests[:2]],
+            [sent(request.parameters) for request in requests[:2]],
             [{"except": "a,b"}, {"by": "team", "value": "gold"}],
         )
         query = {"metric": "m", "except": many}
         self.assertEqual(
-            [request.body for request in requests[2:]],
+            [sent(request.body) for request in requests[2:]],
             [query | {"by": "key"}, query | {"rank_of": "a"}],
         )
 
@@ -121,7 +140,7 @@ class QueryTest(ClientTestCase):
             {"cohorts": True, "step": "month"},
         ]
         self.assertEqual(
-            [request.body for request in self.server.requests],
+            [sent(request.body) for request in self.server.requests],
             [query | {"metric": "m", "except": many} for query in expected],
         )
 
@@ -133,7 +152,7 @@ class QueryTest(ClientTestCase):
             self.assertRaises(TypeError, client.top_k, "m", except_=keys)
             self.assertRaises(TypeError, client.query, except_=keys)
         self.assertEqual(
-            [each.parameters for each in self.server.requests], [{"except": "mal"}] * 3
+            [sent(each.parameters) for each in self.server.requests], [{"except": "mal"}] * 3
         )
 
     def test_json_of_a_proxy_is_no_result(self):
@@ -152,7 +171,10 @@ class QueryTest(ClientTestCase):
             [
                 ("/v1/namespaces", {"name": "shop", "metrics": metrics, "lateness": "5m"}),
                 ("/v1/namespaces/shop/metrics", {"name": "balance", "minimum": minimum}),
-                ("/v1/namespaces/shop/query", {"metric": "views", "key": ["a", "b"]}),
+                (
+                    "/v1/namespaces/shop/query",
+                    {"metric": "views", "key": ["a", "b"], "require_complete": True},
+                ),
             ],
         )
 

@@ -54,6 +54,16 @@ final class QueryCommandsTest {
   }
 
   @Test
+  void aQueryDemandsACompleteResultOfAnyServerUnlessItAllowsAPartialOne() {
+    run("top");
+    assertThat(cluster.queries().last().getRequireComplete()).isTrue();
+
+    run("top --allow-partial");
+    assertThat(cluster.queries().last().getAllowPartial()).isTrue();
+    assertThat(cluster.queries().last().getRequireComplete()).isFalse();
+  }
+
+  @Test
   void optionsBecomeTheQuery() {
     run(
         "top --where country=DE --where device!=phone --prefix /b -k 3 --order asc --keys --require-complete --start 2026-11-01");

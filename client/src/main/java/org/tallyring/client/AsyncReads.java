@@ -27,7 +27,7 @@ public final class AsyncReads {
 
   /** As {@link TallyringClient#count(String, List, WindowSelection)}. */
   public CompletableFuture<Counts> count(String metric, List<String> keys, WindowSelection window) {
-    return reader.sendAsync(counts.counts(metric, keys, window, false), timeout);
+    return reader.sendAsync(counts.counts(metric, keys, window), timeout);
   }
 
   /** As {@link TallyringClient#series(String, String, WindowLevel, Instant, Instant)}. */

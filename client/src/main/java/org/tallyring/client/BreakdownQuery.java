@@ -80,6 +80,6 @@ public final class BreakdownQuery {
   }
 
   GetBreakdownRequest toRequest(String namespace) {
-    return request.toBuilder().setNamespace(namespace).build();
+    return request.toBuilder().setNamespace(namespace).setRequireComplete(true).build();
   }
 }

@@ -25,7 +25,7 @@ import org.tallyring.topology.window.WindowLevel;
 record CountRequests(String namespace) {
 
   ReadRequest<GetCountsResponse, Counts> counts(
-      String metric, List<String> keys, WindowSelection window, boolean requireComplete) {
+      String metric, List<String> keys, WindowSelection window) {
     Arguments.checkMetric(metric);
     if (keys.isEmpty() || keys.size() > TallyringClient.MAX_KEYS) {
       Arguments.reject(
@@ -37,7 +37,7 @@ record CountRequests(String namespace) {
             .setNamespace(namespace)
             .setMetric(metric)
             .setWindow(window.toSelector())
-            .setRequireComplete(requireComplete);
+            .setRequireComplete(true);
     keys.forEach(key -> request.addKeys(Arguments.key(key)));
     return new ReadRequest<>(
         "count",

@@ -11,8 +11,8 @@ import org.tallyring.proto.v1.KeyCount;
  * The counts of keys in one window.
  *
  * @param label the response metadata: freshness, completeness and error bound
- * @param byKey the counts in request order, 0 for an unknown key; keys of missing ranges are
- *     omitted, and so are keys without a value of a {@code max}, {@code min} or {@code last} metric
+ * @param byKey the counts in request order, 0 for an unknown key; keys without a value of a {@code
+ *     max}, {@code min} or {@code last} metric are omitted
  */
 public record Counts(Label label, Map<String, Long> byKey) {
 

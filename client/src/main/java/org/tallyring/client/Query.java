@@ -345,9 +345,14 @@ public final class Query {
         .anomalies();
   }
 
-  /** Retries until the deadline instead of omitting ranges that have no owner. */
+  /** Omits ranges that do not respond, instead of retrying. See {@link Label#isComplete}. */
+  public Query allowPartial() {
+    return with(request.toBuilder().setAllowPartial(true).clearRequireComplete());
+  }
+
+  /** Retries until the deadline while ranges are missing. This is the default. */
   public Query requireComplete() {
-    return with(request.toBuilder().setRequireComplete(true));
+    return with(request.toBuilder().setRequireComplete(true).clearAllowPartial());
   }
 
   /** The query as a message of the API, without the namespace, which the client adds. */

@@ -15,7 +15,10 @@ import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
 import org.tallyring.proto.v1.WatchTopKResponse;
 
-/** Builds the ranking requests of a namespace. Every method validates its arguments. */
+/**
+ * Builds the ranking requests of a namespace. Every method validates its arguments. The requests
+ * spell out the defaults in which a server of 0.9.0 differs.
+ */
 @SuppressWarnings("deprecation") // Implements the deprecated API.
 record RankingRequests(String namespace) {
 
@@ -48,6 +51,7 @@ record RankingRequests(String namespace) {
     GetRankRequest request =
         GetRankRequest.newBuilder()
             .setNamespace(namespace)
+            .setRequireComplete(true)
             .setMetric(metric)
             .setKey(Arguments.key(key))
             .setWindow(window.toSelector())
@@ -70,6 +74,7 @@ record RankingRequests(String namespace) {
     ListRankingRequest request =
         ListRankingRequest.newBuilder()
             .setNamespace(namespace)
+            .setRequireComplete(true)
             .setMetric(metric)
             .setWindow(window.toSelector())
             .setPageSize(size)
@@ -93,7 +98,12 @@ record RankingRequests(String namespace) {
     Arguments.checkMetric(metric);
     Arguments.checkK(k);
     GetTrendingRequest request =
-        GetTrendingRequest.newBuilder().setNamespace(namespace).setMetric(metric).setK(k).build();
+        GetTrendingRequest.newBuilder()
+            .setNamespace(namespace)
+            .setMetric(metric)
+            .setK(k)
+            .setRequireComplete(true)
+            .build();
     return ReadRequest.scanning(
         "trending",
         ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTrending, request),

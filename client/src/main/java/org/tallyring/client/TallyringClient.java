@@ -254,8 +254,7 @@ public final class TallyringClient implements AutoCloseable {
    * no value of a {@code max}, {@code min} or {@code last} metric.
    */
   public Optional<BigDecimal> decimalCount(String metric, String key) {
-    Counts counts =
-        reader.send(requests.counts(metric, List.of(key), WindowSelection.allTime(), true));
+    Counts counts = reader.send(requests.counts(metric, List.of(key), WindowSelection.allTime()));
     return Optional.ofNullable(counts.decimalsByKey().get(key));
   }
 
@@ -273,21 +272,20 @@ public final class TallyringClient implements AutoCloseable {
   /** As {@link #count(String, String)}, with a timeout that replaces the deadline. */
   public long count(String metric, String key, Duration timeout) {
     return reader
-        .send(requests.counts(metric, List.of(key), WindowSelection.allTime(), true), timeout)
+        .send(requests.counts(metric, List.of(key), WindowSelection.allTime()), timeout)
         .byKey()
         .getOrDefault(key, 0L);
   }
 
   /**
-   * Returns the counts of keys in a window or span. Keys whose range has no owner are omitted; see
-   * {@link Label#isComplete}.
+   * Returns the counts of keys in a window or span.
    *
    * @param keys 1 to {@value #MAX_KEYS} keys
    * @throws TallyringException if an argument is invalid, or no response arrives before the
    *     deadline
    */
   public Counts count(String metric, List<String> keys, WindowSelection window) {
-    return reader.send(requests.counts(metric, keys, window, false));
+    return reader.send(requests.counts(metric, keys, window));
   }
 
   /**

@@ -3,6 +3,7 @@ package org.tallyring.client;
 import java.util.List;
 import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.v1.CompareWith;
+import org.tallyring.proto.v1.FilterScope;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.ScoreTerm;
 
@@ -104,6 +105,10 @@ public final class TopKQuery {
   }
 
   GetTopKRequest toRequest(String namespace) {
-    return request.toBuilder().setNamespace(namespace).build();
+    return request.toBuilder()
+        .setNamespace(namespace)
+        .setRequireComplete(true)
+        .setFilterScope(FilterScope.FILTER_SCOPE_ALL)
+        .build();
   }
 }

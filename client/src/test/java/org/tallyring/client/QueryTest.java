@@ -55,7 +55,7 @@ final class QueryTest {
                 .ascending()
                 .equalTies(),
             VIEWS.score("buys/views").comparePrevious().rankOf("a", 1).page(5, "token").trending(),
-            VIEWS.ranksOf("a", "b").except("c"),
+            VIEWS.ranksOf("a", "b").except("c").allowPartial(),
             VIEWS.by("country").rankOfValue("DE", 0),
             VIEWS.step(Duration.ofMinutes(5)).topOverall(),
             VIEWS.expected().anomalies(5),

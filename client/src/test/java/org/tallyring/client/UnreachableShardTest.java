@@ -207,7 +207,7 @@ final class UnreachableShardTest {
   private CompletableFuture<?> count(int range) {
     return reader.sendAsync(
         new CountRequests("shop")
-            .counts("clicks", List.of(keyIn(range)), WindowSelection.allTime(), false),
+            .counts("clicks", List.of(keyIn(range)), WindowSelection.allTime()),
         DEADLINE);
   }
 

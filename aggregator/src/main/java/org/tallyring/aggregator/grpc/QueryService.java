@@ -21,7 +21,7 @@ public final class QueryService extends QueryServiceGrpc.QueryServiceImplBase {
 
   @Override
   public void query(QueryRequest request, StreamObserver<QueryResponse> call) {
-    UnaryReply.of(queries.run(request, Function.identity()), call);
+    UnaryReply.of(queries.run(request, UnaryReply.timeout(), Function.identity()), call);
   }
 
   @Override

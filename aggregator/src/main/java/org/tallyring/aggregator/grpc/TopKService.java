@@ -30,7 +30,6 @@ import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.QueryErrors;
 import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.query.plan.RequestChecks;
-import org.tallyring.query.text.QueryForm;
 
 /** Serves the TopKService RPCs by translating each into a query. */
 public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
@@ -67,7 +66,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
                 request.getNamespace(),
                 request.getMetric(),
                 request.getWindow(),
-                request.getRequireComplete())
+                request.getAllowPartial() && !request.getRequireComplete())
             .setRankKeys(true)
             .addAllInclude(request.getIncludeList())
             .addAllScore(request.getScoreList())
@@ -79,7 +78,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
     if (request.hasK()) {
       query.setK(request.getK());
     }
-    return QueryForm.keepReleasedScope(query);
+    return query;
   }
 
   @Override
@@ -103,12 +102,13 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
                 request.getNamespace(),
                 request.getMetric(),
                 request.getWindow(),
-                request.getRequireComplete())
+                request.getAllowPartial() && !request.getRequireComplete())
             .setRankOf(request.getKey())
             .setNeighbors(request.getNeighbors())
             .setComparePrevious(request.getComparePrevious())
             .setCompareValue(request.getCompareValue())
             .build(),
+        UnaryReply.timeout(),
         result -> TopKResponses.rank(request, result));
   }
 
@@ -120,7 +120,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
                     request.getNamespace(),
                     request.getMetric(),
                     request.getWindow(),
-                    request.getRequireComplete())
+                    request.getAllowPartial() && !request.getRequireComplete())
                 .setPageSize(
                     request.hasPageSize()
                         ? request.getPageSize()
@@ -136,7 +136,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
         QueryRequest.newBuilder()
             .setNamespace(request.getNamespace())
             .setMetric(request.getMetric())
-            .setRequireComplete(request.getRequireComplete());
+            .setAllowPartial(request.getAllowPartial() && !request.getRequireComplete());
     Trend.Builder trend = query.getTrendBuilder();
     if (request.hasK()) {
       query.setK(request.getK());
@@ -159,7 +159,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
                       request.getNamespace(),
                       request.getMetric(),
                       request.getWindow(),
-                      request.getRequireComplete())
+                      request.getAllowPartial() && !request.getRequireComplete())
                   .addAllWhere(FilterText.of(request.getLabelsMap()))
                   .setK(request.hasK() ? request.getK() : QueryValidator.DEFAULT_K);
           if (!request.getBy().isEmpty()) {
@@ -173,7 +173,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
 
   /** Unlike a query, these calls reject a moment without a window. */
   private static QueryRequest.Builder query(
-      String namespace, String metric, WindowSelector window, boolean requireComplete) {
+      String namespace, String metric, WindowSelector window, boolean allowPartial) {
     if (RequestChecks.isAllTime(window)) {
       Selections.of(window);
     }
@@ -181,7 +181,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
         .setNamespace(namespace)
         .setMetric(metric)
         .setWindow(window)
-        .setRequireComplete(requireComplete);
+        .setAllowPartial(allowPartial);
   }
 
   private <R> void reply(
@@ -189,7 +189,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
       Function<QueryResponse, R> response,
       StreamObserver<R> call) {
     try {
-      UnaryReply.of(queries.run(query.get().build(), response), call);
+      UnaryReply.of(queries.run(query.get().build(), UnaryReply.timeout(), response), call);
     } catch (StatusRuntimeException invalid) {
       call.onError(invalid);
     }

@@ -9,6 +9,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
@@ -54,6 +55,7 @@ public final class Queries {
   private final CachedScans scans;
   private final QueryMetrics metrics;
   private final RankRounds ranks;
+  private final RangeWait rangeWait;
   private final KnownRetention retention = new KnownRetention(System::nanoTime);
   private final SecureRandom random = new SecureRandom();
 
@@ -73,6 +75,7 @@ public final class Queries {
       ScanCache cache,
       QueryMetrics metrics,
       Scheduler scheduler) {
+    rangeWait = new RangeWait(scheduler, System::nanoTime);
     ranks =
         new RankRounds(scheduler, (request, abandoned) -> run(request, metrics.begin(), abandoned));
     this.clock = clock;
@@ -85,12 +88,20 @@ public final class Queries {
     this.scans = new CachedScans(clock, scans, cache, collected);
   }
 
+  /** Runs a query for a caller whose deadline, if it has one, does not limit the wait. */
+  public <R> CompletableFuture<R> run(QueryRequest request, Function<QueryResponse, R> conversion) {
+    return run(request, RangeWait.MAX_TIMEOUT, conversion);
+  }
+
   /**
-   * Runs a query and converts its result. Cancelling the future stops the shards.
+   * Runs a query and converts its result. Unless the query allows a partial result, it waits for
+   * missing ranges. Cancelling the future stops the shards.
    *
+   * @param timeout the time until the caller's deadline
    * @return fails with a {@link io.grpc.StatusRuntimeException} that carries a reason
    */
-  public <R> CompletableFuture<R> run(QueryRequest request, Function<QueryResponse, R> conversion) {
+  public <R> CompletableFuture<R> run(
+      QueryRequest request, Duration timeout, Function<QueryResponse, R> conversion) {
     QueryMetrics.Sample sample = metrics.begin();
     // The released histogram covers only rankings, because alerts rely on their latency.
     boolean measured =
@@ -98,13 +109,18 @@ public final class Queries {
             && request.getByCount() == 0
             && request.getStep() == Window.WINDOW_UNSPECIFIED;
     CompletableFuture<Void> abandoned = new CompletableFuture<>();
+    Supplier<CompletableFuture<QueryResponse>> attempt =
+        () ->
+            CompletableFuture.completedFuture(request)
+                .thenCompose(
+                    same ->
+                        RankRounds.accepts(request)
+                            ? ranks.run(request, abandoned)
+                            : run(request, sample, abandoned));
     CompletableFuture<R> result =
-        CompletableFuture.completedFuture(request)
-            .thenCompose(
-                same ->
-                    RankRounds.accepts(request)
-                        ? ranks.run(request, abandoned)
-                        : run(request, sample, abandoned))
+        (RequestChecks.allowsPartial(request)
+                ? attempt.get()
+                : rangeWait.run(attempt, timeout, abandoned))
             .whenComplete(
                 (response, failure) -> {
                   if (measured && failure == null) {
@@ -148,7 +164,7 @@ public final class Queries {
                     .thenApply(response -> ResultScales.add(plan, response)))
         .thenApply(
             response -> {
-              if (request.getRequireComplete()) {
+              if (!RequestChecks.allowsPartial(request)) {
                 requireComplete(response.getLabel());
                 requireComplete(response.getCompared().getLabel());
               }
@@ -276,13 +292,6 @@ public final class Queries {
   }
 
   private static void requireComplete(AnswerLabel label) {
-    if (label.getRangesIncluded() < label.getRangesTotal()) {
-      throw QueryScans.incomplete(
-          "only "
-              + label.getRangesIncluded()
-              + " of "
-              + label.getRangesTotal()
-              + " ranges are available; retry");
-    }
+    QueryScans.requireComplete(label.getRangesIncluded(), label.getRangesTotal());
   }
 }

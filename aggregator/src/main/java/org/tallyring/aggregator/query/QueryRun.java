@@ -3,7 +3,6 @@ package org.tallyring.aggregator.query;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.query.RankingPages.Page;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -57,7 +56,8 @@ final class QueryRun {
                     plan,
                     nowMillis,
                     kept,
-                    Optional.of(Extent.of(checked(found), plan.width(), nowMillis))));
+                    Optional.of(
+                        Extent.of(scans.checked(found).response(), plan.width(), nowMillis))));
   }
 
   /** Resolves the query's time. A trend first learns what is usual, from scans that stay cached. */
@@ -80,16 +80,8 @@ final class QueryRun {
             each ->
                 scans
                     .scan(each, ScanRequest.newBuilder().setPlan(each.scan()).setRows(rows))
-                    .thenApply(this::checked))
+                    .thenApply(found -> scans.checked(found).response()))
         .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()));
-  }
-
-  private ScanResponse checked(ClusterScans.Result result) {
-    scans.requireAnyRange(result);
-    if (plan.request().getRequireComplete() && !result.isComplete()) {
-      throw QueryScans.incomplete("some ranges are unavailable; retry");
-    }
-    return result.response();
   }
 
   CompletableFuture<QueryResponse> response(Timeline timeline, TimedScan time) {

@@ -59,6 +59,23 @@ record QueryScans(
     }
   }
 
+  /** Checks a round whose missing ranges the metadata of the result might not report. */
+  ClusterScans.Result checked(ClusterScans.Result found) {
+    requireAnyRange(found);
+    if (!RequestChecks.allowsPartial(plan.request())) {
+      requireComplete(found.response().getRangesCount(), found.rangesTotal());
+    }
+    return found;
+  }
+
+  static void requireComplete(int rangesIncluded, int rangesTotal) {
+    if (rangesIncluded < rangesTotal) {
+      throw incomplete(
+          "only %s of %s ranges are available, so the result would be incomplete. Retry, or set allow_partial=true (--allow-partial)."
+              .formatted(rangesIncluded, rangesTotal));
+    }
+  }
+
   CompletableFuture<ScanResponse> lookUp(TimedScan time, List<ByteString> keys) {
     ScanRequest.Builder request =
         ScanRequest.newBuilder()
@@ -78,15 +95,16 @@ record QueryScans(
   CompletableFuture<ClusterScans.Result> positions(
       TimedScan time, List<Probe> probes, int neighbors) {
     return scan(
-        time,
-        ScanRequest.newBuilder()
-            .setPlan(time.scan())
-            .setRows(
-                RowSelection.newBuilder()
-                    .addAllProbes(probes)
-                    .setAllCurrent(plan.request().getRanksOfCount() > 0)
-                    .setNeighbors(neighbors)
-                    .setEqualTies(plan.hasEqualTies())));
+            time,
+            ScanRequest.newBuilder()
+                .setPlan(time.scan())
+                .setRows(
+                    RowSelection.newBuilder()
+                        .addAllProbes(probes)
+                        .setAllCurrent(plan.request().getRanksOfCount() > 0)
+                        .setNeighbors(neighbors)
+                        .setEqualTies(plan.hasEqualTies())))
+        .thenApply(this::checked);
   }
 
   /** Returns the retryable error for a temporarily incomplete result. */

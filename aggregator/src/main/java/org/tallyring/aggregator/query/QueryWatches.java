@@ -46,13 +46,19 @@ public final class QueryWatches {
 
   private static final Duration FULL_RETRY_DELAY = Duration.ofSeconds(5);
 
+  /**
+   * How long missing ranges only pause a watch. This covers a failover. The watchers then get the
+   * error, so that none takes its last result for a current one without end.
+   */
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(10);
+
   /** Receives query results. Callbacks run on shared threads and must not block. */
   public interface Watcher {
 
     /** Receives the current result, which may equal the previous one. */
     void onResult(QueryResponse result);
 
-    /** Reports that the latest run of the query failed. */
+    /** Reports that the latest run of the query failed, unless a failover may explain it. */
     void failed(Throwable failure);
   }
 
@@ -132,6 +138,8 @@ public final class QueryWatches {
     /** The round-robin position among the watchers. */
     private Iterator<Watcher> next = Collections.emptyIterator();
 
+    private volatile long succeededAtNanos = loop.nanoTime();
+
     Subscription(QueryRequest request) {
       this.request = request;
     }
@@ -146,12 +154,20 @@ public final class QueryWatches {
               (result, failure) -> {
                 loop.schedule(this::poll, PERIOD);
                 if (failure == null) {
+                  succeededAtNanos = loop.nanoTime();
                   notifyWatchers(result, Math.min(watchers.size(), MAX_NOTIFIED_PER_RESULT));
-                } else {
+                } else if (!pauses(failure)) {
                   Tasks.logIfUnexpected(failure);
                   watchers.forEach(watcher -> watcher.failed(failure));
                 }
               });
+    }
+
+    private boolean pauses(Throwable failure) {
+      ErrorReason reason = Errors.reasonOf(failure);
+      return (reason == ErrorReason.ERROR_REASON_INCOMPLETE
+              || reason == ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE)
+          && loop.nanoTime() - succeededAtNanos < MAX_PAUSE.toNanos();
     }
 
     private synchronized void notifyWatchers(QueryResponse result, int number) {

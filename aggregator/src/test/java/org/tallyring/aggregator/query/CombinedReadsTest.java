@@ -194,6 +194,7 @@ final class CombinedReadsTest {
       List<String> keys = IntStream.range(0, 20).mapToObj(key -> "key-" + key).toList();
       List<QueryRequest> ranks = new ArrayList<>(keys.stream().map(key -> rankOf(key)).toList());
       ranks.add(rankOf("k".repeat(10_000)));
+      ranks.replaceAll(rank -> rank.toBuilder().setAllowPartial(true).build());
       List<ErrorReason> expected = new ArrayList<>();
       keys.forEach(
           key ->

@@ -160,7 +160,8 @@ final class SelectiveCollectionTest {
     cluster.stop("shard-2");
 
     for (int i = 0; i < 24; i++) {
-      assertThat(top(OPEN).getLabel().getRangesIncluded()).isEqualTo(2);
+      QueryResponse response = top(OPEN, QueryRequest.newBuilder().setAllowPartial(true));
+      assertThat(response.getLabel().getRangesIncluded()).isEqualTo(2);
     }
   }
 
@@ -324,8 +325,12 @@ final class SelectiveCollectionTest {
 
   /** Runs a query, and lets one collection period pass. */
   private QueryResponse top(WindowKey window) {
-    QueryRequest.Builder request = QueryRequest.newBuilder().setRankKeys(true);
+    return top(window, QueryRequest.newBuilder());
+  }
+
+  private QueryResponse top(WindowKey window, QueryRequest.Builder request) {
     request
+        .setRankKeys(true)
         .getWindowBuilder()
         .setWindow(Window.WINDOW_HOUR)
         .setTime(ProtoTimes.timestamp(window.startMillis()));

@@ -353,11 +353,11 @@ final class GrpcTest {
 
     running.servers.kill("shard-2");
 
-    await().until(() -> top(hour()).getLabel().getRangesIncluded() == 2);
-    await().until(() -> top(all()).getLabel().getRangesIncluded() == 2);
-    assertThat(top(all()).getLabel().getRangesTotal()).isEqualTo(4);
     for (GetTopKRequest request : List.of(hour(), all())) {
-      assertThatThrownBy(() -> top(request.toBuilder().setRequireComplete(true).build()))
+      GetTopKRequest partial = request.toBuilder().setAllowPartial(true).build();
+      await().until(() -> top(partial).getLabel().getRangesIncluded() == 2);
+      assertThat(top(partial).getLabel().getRangesTotal()).isEqualTo(4);
+      assertThatThrownBy(() -> top(request))
           .satisfies(
               failure -> {
                 assertThat(Status.fromThrowable(failure).getCode())

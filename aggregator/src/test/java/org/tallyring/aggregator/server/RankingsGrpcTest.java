@@ -508,14 +508,17 @@ final class RankingsGrpcTest {
     await()
         .untilAsserted(
             () ->
-                assertThat(rank(r -> r.setKey(key(keptKey))).getLabel().getRangesIncluded())
+                assertThat(
+                        rank(r -> r.setKey(key(keptKey)).setAllowPartial(true))
+                            .getLabel()
+                            .getRangesIncluded())
                     .isEqualTo(2));
     assertRejected(
         () -> rank(request -> request.setKey(key(lostKey))),
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
     assertRejected(
-        () -> rank(request -> request.setKey(key(keptKey)).setRequireComplete(true)),
+        () -> rank(request -> request.setKey(key(keptKey))),
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_INCOMPLETE);
   }

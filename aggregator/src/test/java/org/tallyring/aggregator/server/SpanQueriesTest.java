@@ -114,7 +114,7 @@ final class SpanQueriesTest {
 
   @Test
   void aRangeThatIsMissingOnlyFromTheEarlierPeriodMakesTheResultIncomplete() throws Exception {
-    String day = CLICKS + "/top-k?start=2026-01-03&end=2026-01-04&require_complete=true";
+    String day = CLICKS + "/top-k?start=2026-01-03&end=2026-01-04";
     running.shards.firstRangeMissingUntilMillis = millis("2026-01-03T00:00:00Z");
     try {
       assertThat(running.get(day).statusCode()).isEqualTo(200);

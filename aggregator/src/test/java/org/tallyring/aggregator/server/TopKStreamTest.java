@@ -160,7 +160,7 @@ final class TopKStreamTest {
   @Test
   @Tag(Tier.EXTENDED)
   void resendsTheRankingWhenRangesGoMissing() throws Exception {
-    try (Events events = listen("?window=all")) {
+    try (Events events = listen("?window=all&allow_partial=true")) {
       assertThat(events.next().data().path("ranges_included").intValue()).isEqualTo(4);
 
       running.shards.leave("shard-2");

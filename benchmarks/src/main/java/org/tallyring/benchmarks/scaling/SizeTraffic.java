@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 import org.tallyring.client.Increment;
+import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.TopK;
@@ -87,9 +88,11 @@ final class SizeTraffic implements AutoCloseable {
 
   private void timeRead(TallyringClient client) {
     WindowSelection window = WINDOWS.get(reads.getAndIncrement() % WINDOWS.size());
+    // A complete result would wait for a whole failover, which the writes already measure.
+    Query top = Query.of(SizeData.METRIC).window(window).rankKeys().k(SizeData.K).allowPartial();
     long started = System.nanoTime();
     try {
-      if (!client.topK(SizeData.METRIC, window, SizeData.K).label().isComplete()) {
+      if (!client.query(top).label().isComplete()) {
         incompleteReads.incrementAndGet();
       }
     } catch (TallyringException failed) {

@@ -55,7 +55,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "filter_scope" ->
           new ParameterHelp(
               "SCOPE",
-              "all: apply label filters also to --include and count conditions. metric: only to the ranked metric. See docs/reference/queries.md for the default.");
+              "all: apply label filters also to --include and count conditions. metric: only to the ranked metric and the score. Default: all.");
       case "by" -> new ParameterHelp("LABEL", by(form));
       case "step" -> new ParameterHelp("STEP", step(form));
       case "steps" -> new ParameterHelp("METRICS", "The steps, instead of the argument METRICS.");
@@ -123,10 +123,12 @@ record ParameterHelp(String valueLabel, String description) {
               "Compare an hour with this many hours right before it, 1 to "
                   + RequestChecks.MAX_BASELINE_HOURS
                   + ". Default: the same hour in up to 4 earlier weeks or days, or 24 if those have no counts.");
+      case "allow_partial" ->
+          new ParameterHelp(
+              "", "If ranges are missing, print the result of the others, and exit with 1.");
       case "require_complete" ->
           new ParameterHelp(
-              "",
-              "Print no result if ranges are missing. Default: print the rest, and exit with 1.");
+              "", "Wait for missing ranges, and fail if they stay missing. This is the default.");
       default -> throw new IllegalArgumentException("the parameter " + parameter + " has no help");
     };
   }

@@ -47,6 +47,7 @@ public final class DirectLookups {
         .clearMetric()
         .clearWindow()
         .clearRequireComplete()
+        .clearAllowPartial()
         .clearFilterScope()
         .clearDescending()
         .build()
@@ -70,7 +71,8 @@ public final class DirectLookups {
                     ? window.toBuilder().setWindow(Window.WINDOW_ALL).build()
                     : window)
             .addAllKeys(request.getKeysList())
-            .setRequireComplete(request.getRequireComplete())
+            .setRequireComplete(!RequestChecks.allowsPartial(request))
+            .setAllowPartial(request.getAllowPartial())
             .build());
   }
 

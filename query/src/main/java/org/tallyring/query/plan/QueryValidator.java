@@ -352,18 +352,9 @@ public final class QueryValidator {
 
   /** The column that an option reads. */
   private ScanColumn column(String option, String name) {
-    MetricDefinition of = read(option, name);
-    ScanColumn column =
-        column(
-            of,
-            request.getFilterScope() != FilterScope.FILTER_SCOPE_METRIC || option.equals("score"));
-    if (!column.equals(column(of, true))) {
-      note(
-          "the label filter applies only to the count of "
-              + metric.getName()
-              + ", not to include or count conditions; filter_scope=all applies it to them");
-    }
-    return column;
+    return column(
+        read(option, name),
+        request.getFilterScope() != FilterScope.FILTER_SCOPE_METRIC || option.equals("score"));
   }
 
   private int index(String option, String name) {

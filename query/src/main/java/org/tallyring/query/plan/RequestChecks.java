@@ -314,6 +314,11 @@ public final class RequestChecks {
         && request.getStep() == Window.WINDOW_UNSPECIFIED;
   }
 
+  /** Whether a result may lack ranges. */
+  public static boolean allowsPartial(QueryRequest request) {
+    return request.getAllowPartial() && !request.getRequireComplete();
+  }
+
   /** Whether a query returns a page of a ranking. */
   public static boolean isPaged(QueryRequestOrBuilder request) {
     return request.hasPageSize() || !request.getPageToken().isEmpty() || request.getOffset() != 0;

@@ -44,6 +44,7 @@ public final class PageTokens {
             .clearPageToken()
             .clearOffset()
             .clearRequireComplete()
+            .clearAllowPartial()
             .build();
     return checksum(query.toByteArray());
   }

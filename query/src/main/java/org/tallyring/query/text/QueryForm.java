@@ -9,14 +9,10 @@ import java.util.List;
 import java.util.Map;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.Filter;
-import org.tallyring.proto.v1.FilterScope;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.proto.window.Selections;
 import org.tallyring.proto.window.Windows;
-import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.plan.QueryErrors;
 import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.query.plan.RequestChecks;
@@ -64,7 +60,8 @@ public enum QueryForm {
 
   QueryForm(String parameters) {
     this.parameters =
-        ImmutableList.copyOf(Splitter.on(' ').split(parameters + " require_complete"));
+        ImmutableList.copyOf(
+            Splitter.on(' ').split(parameters + " allow_partial require_complete"));
   }
 
   /** The names of its parameters. */
@@ -84,7 +81,7 @@ public enum QueryForm {
     boolean grouped = request.getByCount() > 0;
     switch (this) {
       case TOP -> {
-        keepReleasedScope(request.setRankKeys(!grouped));
+        request.setRankKeys(!grouped);
         if (request.getKeysCount() > 0 && !request.hasK()) {
           request.setK(Limits.RANKED_KEYS);
         }
@@ -155,35 +152,5 @@ public enum QueryForm {
         && Windows.period(request.getStep()).isEmpty()) {
       QueryParameters.setLast(window, DEFAULT_SERIES_LENGTH);
     }
-  }
-
-  /**
-   * Gives label filters their released scope, if a ranking uses only options that existed before
-   * {@code filter_scope}.
-   */
-  public static QueryRequest.Builder keepReleasedScope(QueryRequest.Builder request) {
-    if (request.getWhereCount() == 0
-        || request.getFilterScope() != FilterScope.FILTER_SCOPE_UNSPECIFIED) {
-      return request;
-    }
-    WindowSelector window = request.getWindow();
-    boolean released =
-        request.getWhereList().stream()
-                .allMatch(
-                    filter ->
-                        filter.getValuesCount() == 1
-                            && filter.getOperator() != Filter.Operator.OPERATOR_NOT_IN)
-            && !Selections.isDateRange(window)
-            && Windows.period(window.getWindow()).isEmpty()
-            && DirectLookups.isPlain(
-                request
-                    .clone()
-                    .clearRankKeys()
-                    .clearK()
-                    .clearWhere()
-                    .clearInclude()
-                    .clearCompare()
-                    .clearTies());
-    return released ? request.setFilterScope(FilterScope.FILTER_SCOPE_METRIC) : request;
   }
 }

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
@@ -44,6 +45,9 @@ final class QueryParameters {
   private static final String TIME_RULE =
       "a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07, 2012-07-04T07:15:00Z or the epoch milliseconds 1341386100000";
 
+  /** Grafana's default format of several values, which would be one value that matches nothing. */
+  private static final Pattern BRACED_LIST = Pattern.compile("[\\w-]+!?=\\{[^\",}]*,[^\"}]*}");
+
   private final Map<String, List<String>> values;
   private final QueryRequest.Builder request = QueryRequest.newBuilder();
 
@@ -55,8 +59,7 @@ final class QueryParameters {
     window(request.getWindowBuilder());
     text("metric").ifPresent(request::setMetric);
     all("key").forEach(key -> request.addKeys(ByteString.copyFromUtf8(key)));
-    all("where")
-        .forEach(where -> request.addAllWhere(parsed("where", () -> FilterText.parse(where))));
+    all("where").forEach(this::where);
     bytes("prefix").ifPresent(request::setPrefix);
     bytes("contains").ifPresent(request::setContains);
     bytes("search").ifPresent(request::setSearchBytes);
@@ -134,7 +137,19 @@ final class QueryParameters {
         .setCountKeys(flag("keys"))
         .setZeros(flag("zeros"))
         .setCohorts(flag("cohorts"))
-        .setRequireComplete(flag("require_complete"));
+        .setAllowPartial(flag("allow_partial"))
+        // A server of 0.9.0 returns a partial result without it.
+        .setRequireComplete(flag("require_complete") || !flag("allow_partial"));
+  }
+
+  private void where(String text) {
+    if (BRACED_LIST.matcher(text).matches()) {
+      throw QueryErrors.invalid(
+          "where",
+          text,
+          "a list such as country in (DE,FR), in Grafana country in (${country:csv}); for one value with braces, country in (\"{DE,FR}\")");
+    }
+    request.addAllWhere(parsed("where", () -> FilterText.parse(text)));
   }
 
   private void step(String text) {

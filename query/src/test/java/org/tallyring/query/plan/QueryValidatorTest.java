@@ -39,6 +39,8 @@ final class QueryValidatorTest {
           by=country&include=revenue        | BAD_LABEL        | revenue lacks it
           where=device=phone                | BAD_LABEL        | where: device
           where=country>5                   | BAD_PARAMETER    | where: country>5
+          where=country={DE,FR}             | BAD_PARAMETER    | country in (DE,FR)
+          where=country!={DE,FR}            | BAD_PARAMETER    | country in (DE,FR)
           where=sales=many                  | BAD_PARAMETER    | where: sales=many
           where=compared.sales>1            | BAD_PARAMETER    | only together with compare
           page_size=5&k=5                   | BAD_PARAMETER    | page_size
@@ -70,6 +72,7 @@ final class QueryValidatorTest {
           by=key&k=1000                     | ''
           metric=hot&by=key&key=a&key=b     | ''
           by=key&include=hot                | ''
+          where=country in ("{DE,FR}")      | ''
           k=5                               | k has no effect without a list of top keys or label values
           by=key&neighbors=2                | neighbors has no effect without the rank of a key
           at=2024-03-01                     | at has no effect on all time; add window or last

@@ -349,11 +349,12 @@ public final class CountsReader {
   private static GetCountsResponse response(
       GetCountsRequest request, AnswerLabel.Builder label, QueryCountsResponse found) {
     List<RangeRevision> ranges = found.getRangesList();
-    if (request.getRequireComplete() && ranges.size() < label.getRangesTotal()) {
-      throw ShardFanOut.incomplete(ranges.size(), label.getRangesTotal());
-    }
     if (ranges.isEmpty()) {
       throw DirectLookups.noOwner();
+    }
+    boolean allowsPartial = request.getAllowPartial() && !request.getRequireComplete();
+    if (!allowsPartial && ranges.size() < label.getRangesTotal()) {
+      throw ShardFanOut.incomplete(ranges.size(), label.getRangesTotal());
     }
     Map<ByteString, KeyCount> counts = new HashMap<>();
     for (KeyCount count : found.getCountsList()) {

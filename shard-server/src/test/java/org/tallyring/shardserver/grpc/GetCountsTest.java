@@ -239,7 +239,7 @@ final class GetCountsTest {
   @Test
   void omitsKeysOfAMissingRangeAndReportsIt() {
     GetCountsRequest.Builder request = request(Window.WINDOW_ALL, key(UNOWNED), key(0), key(2));
-    GetCountsResponse response = counters.getCounts(request.build());
+    GetCountsResponse response = counters.getCounts(request.clone().setAllowPartial(true).build());
     assertThat(response.getCountsList()).containsExactly(count(key(0), 20), count(key(2), 24));
     assertThat(response.getLabel().getRangesTotal()).isEqualTo(3);
     assertThat(response.getLabel().getRangesIncluded()).isEqualTo(2);
@@ -248,7 +248,7 @@ final class GetCountsTest {
         assertRejected(
             Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_INCOMPLETE,
-            () -> counters.getCounts(request.setRequireComplete(true).build()));
+            () -> counters.getCounts(request.build()));
     assertThat(Errors.retryDelayOf(failure)).isPresent();
   }
 
@@ -272,7 +272,8 @@ final class GetCountsTest {
   void treatsRangesOfAnUnresponsivePeerAsMissing() {
     cluster.unplug(SECOND);
     GetCountsResponse response =
-        counters.getCounts(request(Window.WINDOW_ALL, key(2), key(0)).build());
+        counters.getCounts(
+            request(Window.WINDOW_ALL, key(2), key(0)).setAllowPartial(true).build());
     assertThat(response.getCountsList()).containsExactly(count(key(0), 20));
     assertThat(response.getLabel().getRangesIncluded()).isEqualTo(1);
   }

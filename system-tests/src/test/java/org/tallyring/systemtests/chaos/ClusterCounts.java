@@ -8,10 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import org.tallyring.client.Counts;
-import org.tallyring.client.Label;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
 import org.tallyring.client.TopK;
 import org.tallyring.systemtests.driver.ClusterApi;
 
@@ -37,8 +36,7 @@ public final class ClusterCounts implements CountSource {
 
   @Override
   public Map<String, Long> counts(String metric, List<String> keys, Slice slice) {
-    Counts counts =
-        awaitComplete(() -> client.count(metric, keys, slice.selection()), Counts::label);
+    Counts counts = awaitResult(() -> client.count(metric, keys, slice.selection()));
     if (counts.byKey().size() != keys.size() || !counts.label().exact()) {
       throw new AssertionError(
           "counts: " + counts.byKey().size() + " of " + keys.size() + ", " + counts.label());
@@ -51,20 +49,18 @@ public final class ClusterCounts implements CountSource {
     if (fresh.add(metric)) {
       api.awaitFreshRankings(namespace, metric);
     }
-    TopK top = awaitComplete(() -> client.topK(metric, slice.selection(), k), TopK::label);
+    TopK top = awaitResult(() -> client.topK(metric, slice.selection(), k));
     if (top.label().rangesIncluded() != top.label().rangesTotal() || !top.label().exact()) {
       throw new AssertionError("top: " + top.label());
     }
     return top.items();
   }
 
-  /** Retries until a response includes every range. One can be missing during a hand-off. */
-  private static <T> T awaitComplete(Callable<T> query, Function<T, Label> label) {
-    return await("an answer that lacks no range")
+  /** Retries until a query succeeds. A range can be missing for longer than the client waits. */
+  private static <T> T awaitResult(Callable<T> query) {
+    return await("a result")
         .pollInterval(Duration.ofMillis(100))
-        .until(
-            query,
-            response ->
-                label.apply(response).rangesIncluded() == label.apply(response).rangesTotal());
+        .ignoreException(TallyringException.class)
+        .until(query, response -> true);
   }
 }

@@ -35,7 +35,7 @@ import org.tallyring.systemtests.driver.Figures;
 
 /**
  * Writes to so many small namespaces that ranges evict them, and that aggregators collect rankings
- * only on demand. A ranking that claims to be complete and fresh must equal the writes.
+ * only on demand. A ranking must be complete, and equal the writes if it claims to be fresh.
  *
  * <p>The first tenant is always in demand at every aggregator. The others take turns: each is
  * active for long enough that collection replaces its scans, and then idle for over four minutes,
@@ -162,7 +162,7 @@ public final class IdleTenants implements AutoCloseable {
       }
     }
 
-    /** Returns whether the aggregator had a complete and fresh ranking to compare. */
+    /** Returns whether the aggregator had a fresh ranking to compare. */
     boolean compare(ClusterApi aggregator) {
       GetTopKRequest request =
           GetTopKRequest.newBuilder()
@@ -170,7 +170,6 @@ public final class IdleTenants implements AutoCloseable {
               .setMetric(METRIC)
               .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
               .setK(KEYS)
-              .setRequireComplete(true)
               .build();
       GetTopKResponse top;
       try {
@@ -181,6 +180,9 @@ public final class IdleTenants implements AutoCloseable {
                 .getTopK(request);
       } catch (StatusRuntimeException unavailable) {
         return false;
+      }
+      if (top.getLabel().getRangesIncluded() != top.getLabel().getRangesTotal()) {
+        differences.add("a ranking of " + name + " lacks ranges: " + top.getLabel());
       }
       var asOf = top.getLabel().getAsOfTime();
       if (!Instant.ofEpochSecond(asOf.getSeconds(), asOf.getNanos()).isAfter(acknowledgedAt)) {

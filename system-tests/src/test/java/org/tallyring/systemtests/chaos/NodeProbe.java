@@ -13,9 +13,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.systemtests.driver.ClusterApi;
+import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 
 /**
  * Measures how long a REST caller of one node goes without an acknowledged batch, or without a
@@ -41,6 +43,7 @@ final class NodeProbe {
   private final AtomicLong writtenAt = new AtomicLong(now());
   private final AtomicLong rankedAt = new AtomicLong(now());
   private final AtomicLong healthyAt = new AtomicLong(now());
+  private final Differences partialResults = new Differences();
   private final Object writing = new Object();
 
   @GuardedBy("writing")
@@ -63,11 +66,8 @@ final class NodeProbe {
         NamespaceDefinition.newBuilder()
             .setName(namespace)
             .addMetrics(MetricDefinition.newBuilder().setName(RestBatches.METRIC)));
-    String ranking =
-        "/v1/namespaces/%s/metrics/%s/top-k?window=all&require_complete=true"
-            .formatted(namespace, RestBatches.METRIC);
     repeat(this::write, writtenAt);
-    repeat(() -> node.get(ranking).status() == 200, rankedAt);
+    repeat(this::rank, rankedAt);
     repeat(() -> node.get("/healthz").status() == 200, healthyAt);
     var unused = threads.scheduleAtFixedRate(this::sample, 0, 100, MILLISECONDS);
   }
@@ -102,6 +102,18 @@ final class NodeProbe {
     }
   }
 
+  /** Relies on the server's default, whereas the Java client demands a complete result. */
+  private boolean rank() {
+    RestResponse top =
+        node.get(
+            "/v1/namespaces/%s/metrics/%s/top-k?window=all"
+                .formatted(namespace, RestBatches.METRIC));
+    if (!top.body().path("ranges_included").equals(top.body().path("ranges_total"))) {
+      partialResults.add("a ranking of " + namespace + " lacks ranges: " + top.body());
+    }
+    return top.status() == 200;
+  }
+
   private synchronized void sample() {
     long now = now();
     if (now - healthyAt.get() > HEALTH_MILLIS) {
@@ -123,8 +135,13 @@ final class NodeProbe {
     return taken;
   }
 
-  /** Compares every count with the number of acknowledged batches. The node must be reachable. */
+  /** Describes the partial rankings and the wrong counts. The node must be reachable. */
   List<String> differences() {
+    return Stream.concat(partialResults.first().stream(), wrongCounts().stream()).toList();
+  }
+
+  /** Compares every count with the number of acknowledged batches. */
+  private List<String> wrongCounts() {
     synchronized (writing) {
       // This decides a batch that is in doubt.
       await("a batch").pollInSameThread().until(this::write);

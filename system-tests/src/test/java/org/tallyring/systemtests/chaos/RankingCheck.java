@@ -91,6 +91,9 @@ final class RankingCheck {
 
   /** Describes the first error in the response to a query for the top K or for a rank. */
   Optional<String> difference(QueryRequest request, QueryResponse response) {
+    if (lacksRanges(response.getLabel()) && !request.getAllowPartial()) {
+      return Optional.of("a successful result lacks ranges");
+    }
     Map<String, Bounds> counts = counts(response.getLabel());
     List<QueryRow> rows =
         response.getTotal().getRowsList().stream().filter(row -> row.getRank() > 0).toList();
@@ -146,10 +149,14 @@ final class RankingCheck {
         .map(Acknowledgement::sent)
         .filter(sent -> minute(sent) >= start && minute(sent) < end)
         .forEach(sent -> counts.merge(sent.key(), new Bounds(-sent.delta(), 0), Bounds::plus));
-    if (label.getRangesIncluded() < label.getRangesTotal()) {
+    if (lacksRanges(label)) {
       counts.replaceAll((key, bounds) -> new Bounds(0, bounds.atMost()));
     }
     return counts;
+  }
+
+  private static boolean lacksRanges(AnswerLabel label) {
+    return label.getRangesIncluded() < label.getRangesTotal();
   }
 
   private static long millis(Timestamp time) {

@@ -60,11 +60,13 @@ final class RankingCheckTest {
   }
 
   @Test
-  void anIncompleteRankingMayLackKeysButNotOvercount() {
+  void aRankingMayLackRangesOnlyOnRequestAndMustNotOvercount() {
     label.setRangesTotal(2).setRangesIncluded(1);
 
-    assertThat(difference(TOP, row(1, "b", 5))).isEmpty();
-    assertThat(difference(TOP, row(1, "b", 6))).contains("count of b: 6 (expected: 0..5)");
+    assertThat(difference(TOP, row(1, "b", 5))).contains("a successful result lacks ranges");
+    assertThat(difference(TOP.allowPartial(), row(1, "b", 5))).isEmpty();
+    assertThat(difference(TOP.allowPartial(), row(1, "b", 6)))
+        .contains("count of b: 6 (expected: 0..5)");
   }
 
   private void acknowledge(String key, long delta, long second) {

@@ -58,6 +58,7 @@ final class RankingReads implements AutoCloseable {
     Supplier<String> anyKey = () -> keys.get(random.nextInt(keys.size()));
     Query all = Query.of(check.metric);
     poll("sliding top K", () -> all.window(SPAN).rankKeys().k(TOP));
+    poll("partial top K", () -> all.window(SPAN).rankKeys().k(TOP).allowPartial());
     poll("sliding rank", () -> all.window(SPAN).rankOf(anyKey.get(), NEIGHBORS));
     poll("all-time rank", () -> all.rankOf(anyKey.get(), NEIGHBORS));
   }

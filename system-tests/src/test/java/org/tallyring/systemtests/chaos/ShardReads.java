@@ -100,6 +100,8 @@ final class ShardReads implements AutoCloseable {
             .setMetric(metrics.get(metric))
             .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
             .addAllKeys(queried.stream().map(ByteString::copyFromUtf8).toList())
+            // A stale owner's counts must show even if other ranges are missing.
+            .setAllowPartial(true)
             .build();
     long[] atLeast =
         IntStream.range(0, keys.size())

@@ -103,7 +103,9 @@ final class Groups {
     }
   }
 
-  /** In the released scope, no condition has label filters, not even one on the ranked metric. */
+  /**
+   * With filter_scope=metric, no condition has label filters, not even one on the ranked metric.
+   */
   private static String conditionCount(QuerySpec query, Where where, String when) {
     String sum = FilterSql.sum(where.metric(), when);
     return query.filtersMetricOnly() && where.metric().equals(query.metric())

@@ -72,7 +72,8 @@ final class QueryGenerator {
   }
 
   /**
-   * In the released scope, a metric that includes itself has two counts, but {@link Sums} has one.
+   * With filter_scope=metric, a metric that includes itself has two counts, but {@link Sums} has
+   * one.
    */
   private static boolean readsItsMetricTwice(QuerySpec query) {
     return query.filtersMetricOnly()
@@ -220,8 +221,9 @@ final class QueryGenerator {
       case "ranking" -> maybe(options, 90, "page_size", "4", "20", "20", "50", "50");
       default -> maybe(options, 50, "k", "1", "2", "3", "1000");
     }
-    if (command.equals("top")) {
-      maybe(options, 15, "filter_scope", "all");
+    // The oracle has one count per metric, but that scope filters a score and not an include.
+    if (command.equals("top") && !options.containsKey("score")) {
+      maybe(options, 30, "filter_scope", "all", "metric", "metric");
     }
   }
 

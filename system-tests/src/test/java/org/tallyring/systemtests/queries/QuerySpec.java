@@ -109,17 +109,7 @@ record QuerySpec(
 
   /** Whether label filters apply to the ranked metric alone. */
   boolean filtersMetricOnly() {
-    if (has("filter_scope")) {
-      return option("filter_scope").equals("metric");
-    }
-    return is("top")
-        && Set.of("include", "compare", "ties", "k", "order").containsAll(options.keySet())
-        // Descending is the default, so it does not shape the result.
-        && !option("order").equals("asc")
-        && !option("compare").equals("previous")
-        && where.stream().allMatch(Where::isReleased)
-        && !time.isDateRange()
-        && time.window().map(Set.of(Unit.HOUR, Unit.DAY, Unit.MONTH)::contains).orElse(true);
+    return option("filter_scope").equals("metric");
   }
 
   List<Map.Entry<String, String>> parameters() {

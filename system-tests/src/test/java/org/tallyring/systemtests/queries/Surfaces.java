@@ -102,9 +102,6 @@ record Surfaces(Standalone cluster) {
     if (query.is("top") && !query.has("by")) {
       body.put("by", "key");
     }
-    if (query.filtersMetricOnly()) {
-      body.put("filter_scope", "metric");
-    }
     return cluster
         .api()
         .post("/v1/namespaces/" + query.shop().namespace() + "/query", body.toString())

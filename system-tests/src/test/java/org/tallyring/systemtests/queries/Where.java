@@ -18,11 +18,6 @@ record Where(String name, String operator, List<String> values) {
     return name.replace("compared.", "");
   }
 
-  /** Whether it can be written in the syntax that existed before {@code filter_scope}. */
-  boolean isReleased() {
-    return values.size() == 1 && !operator.equals("!=") && !operator.equals("not in");
-  }
-
   String text() {
     if (!operator.endsWith("in")) {
       return name + operator + values.get(0);

@@ -106,16 +106,47 @@ final class QueryOptionsIT {
   }
 
   @Test
-  void theReleasedScopeOfLabelFiltersStaysAndHasANote() {
-    JsonNode released = get(M + "top-k?where=country=DE&include=n");
-    assertThat(released.at("/items/1/included/n").asLong()).isEqualTo(202);
-    assertThat(released.path("note").asText()).contains("filter_scope=all");
-    assertThat(items(get(M + "top-k?where=country=DE,m%3E=50"))).containsExactly("a 1");
+  void aLabelFilterAppliesToAllMetricsUnlessItsScopeIsTheRankedOne() {
+    String included = M + "top-k?where=country=DE&include=n";
+    assertThat(get(included).at("/items/1/included/n").asLong()).isEqualTo(2);
+    assertThat(get(included + "&except=nobody").at("/items/1/included/n").asLong()).isEqualTo(2);
+    assertThat(get(included + "&filter_scope=metric").at("/items/1/included/n").asLong())
+        .isEqualTo(202);
 
-    JsonNode all = get(M + "top-k?where=country=DE&include=n&filter_scope=all");
-    assertThat(all.at("/items/1/included/n").asLong()).isEqualTo(2);
-    assertThat(all.has("note")).isFalse();
-    assertThat(items(get(M + "top-k?where=country=DE,m%3E=50&filter_scope=all"))).isEmpty();
+    String condition = M + "top-k?where=country=DE,m%3E=50";
+    assertThat(items(get(condition))).isEmpty();
+    assertThat(items(get(condition + "&filter_scope=metric"))).containsExactly("a 1");
+  }
+
+  @Test
+  void aKeyWithoutARankKeepsItsCounts() {
+    post(
+        "",
+        """
+        {"name":"unranked","metrics":["sales","views",{"name":"hitters","strategy":"heavy_hitters"}]}""");
+    post(
+        "/unranked/events",
+        String.join(
+            "\n",
+            event("sales", "lamp", 1, 9, ""),
+            event("sales", "lamp", 2, 12, ""),
+            event("views", "desk", 1, 50, ""),
+            event("sales", "desk", 2, 11, ""),
+            event("sales", "sofa", 1, 20, ""),
+            event("sales", "sofa", 2, 5, "")));
+    String sales = "unranked/metrics/sales/";
+    String day = "window=day&at=2024-05-02&compare=period";
+    String often = day + "&where=sales%3E=10";
+
+    for (String query : List.of("top-k?", "ranking?", "ranks?key=lamp&key=desk&")) {
+      JsonNode lamp = get(sales + query + often).at("/items/0/compared");
+      assertThat(lamp.path("count").asLong()).as(query).isEqualTo(9);
+      assertThat(lamp.path("rank").asLong(-1)).as(query).isZero();
+    }
+    assertThat(get(sales + "ranks/lamp?" + often).at("/compared/count").asLong()).isEqualTo(9);
+    assertThat(get(sales + "ranks/sofa?" + often).path("count").asLong()).isEqualTo(5);
+    JsonNode desk = get(sales + "top-k?include=views,hitters&" + day).at("/items/1");
+    assertThat(desk.at("/compared/included/views").asLong()).isEqualTo(50);
   }
 
   @Test

@@ -11,7 +11,7 @@ const HISTORY_DAYS = 63;
 let isLoaded = false;
 
 async function describeProgress({ now, signal }) {
-  const visits = (time) => query(DEMO_USERS, { metric: "visit", require_complete: true, ...time }, signal);
+  const visits = (time) => query(DEMO_USERS, { metric: "visit", ...time }, signal);
   const end = dateAt(now, "UTC");
   const { points } = await visits({ step: "day", start: addDays(end, -HISTORY_DAYS), end });
   const days = points.filter(({ count }) => count > 0).length;

@@ -3,12 +3,7 @@
 import { count, percent } from "./numbers.js";
 import { formatInterval, formatTime } from "./times.js";
 
-const missingRanges = ({ ranges_total: total, ranges_included: included }) => total - included;
-
 function accuracy(response) {
-  if (missingRanges(response) > 0) {
-    return "incomplete";
-  }
   if (response.exact) {
     return "exact";
   }
@@ -29,16 +24,4 @@ export function describeResponse(response, zone) {
     response.since && `counted since ${formatTime(response.since, zone, "dateAndClock")}`,
     `${response.ranges_included} of ${response.ranges_total} ranges`,
   ].filter(Boolean).join(" · ");
-}
-
-/** The metadata of the selected or the compared time, if it lacks ranges. */
-export const findIncomplete = (response) => [response, response?.compared].find((time) => time && missingRanges(time) > 0);
-
-/** Why a response is incomplete; empty if it is complete. */
-export function describeGaps(response) {
-  const incomplete = findIncomplete(response);
-  if (incomplete) {
-    return `Incomplete: ${missingRanges(incomplete)} of ${incomplete.ranges_total} ranges are unavailable, so their keys are missing.`;
-  }
-  return "";
 }

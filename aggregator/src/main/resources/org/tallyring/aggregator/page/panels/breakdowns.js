@@ -2,7 +2,6 @@
 
 import { keepsValues, labelsOf } from "../api/namespaces.js";
 import { MAX_ROWS } from "../api/query.js";
-import { findIncomplete } from "../format/metadata.js";
 import { count, fraction, percent } from "../format/numbers.js";
 import { labelFilter } from "../state/filters.js";
 import { link } from "../state/url-state.js";
@@ -16,7 +15,7 @@ const regionNames = new Intl.DisplayNames("en", { type: "region", fallback: "non
 async function load(view) {
   const responses = await Promise.all(labelsOf(view.metric).map((by) =>
     view.query({ by, k: by === view.state.expand ? MAX_ROWS : TOP_VALUES })));
-  return { response: responses.find(findIncomplete) ?? responses[0], responses };
+  return { response: responses[0], responses };
 }
 
 function valueLink(label, value, { where }) {

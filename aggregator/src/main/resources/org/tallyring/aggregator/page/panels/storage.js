@@ -1,7 +1,6 @@
 // Memory and disk per namespace, metric and kind, and the rejected increments.
 
 import { ignoring, namespacePath, prefixedUrl, request, url } from "../api/http.js";
-import { describeGaps } from "../format/metadata.js";
 import { bytes, count, fraction } from "../format/numbers.js";
 import { bar, numberCell } from "../ui/cells.js";
 import { byId, element, patch } from "../ui/dom.js";
@@ -49,6 +48,9 @@ export async function showStorage() {
   if (filter === byId("storage-filter").value) {
     patch(byId("storage-rows"), rows);
     patch(byId("storage-omitted"), usage.namespaces_omitted > 0 && `Smaller namespaces omitted: ${count(usage.namespaces_omitted)}.`);
-    patch(byId("storage-error"), describeGaps(usage), usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`));
+    const missing = usage.ranges_total - usage.ranges_included;
+    patch(byId("storage-error"),
+      missing > 0 && `Incomplete: ${missing} of ${usage.ranges_total} ranges are unavailable, so their keys are missing.`,
+      usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`));
   }
 }

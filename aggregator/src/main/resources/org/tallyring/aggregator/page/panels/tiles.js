@@ -3,7 +3,6 @@
 import { ignoring } from "../api/http.js";
 import { hasCount, holdsEveryKey, isApproximate, keepsValues } from "../api/namespaces.js";
 import { MAX_INCLUDED } from "../api/query.js";
-import { findIncomplete } from "../format/metadata.js";
 import { count } from "../format/numbers.js";
 import { formatCutoff, formatInterval } from "../format/times.js";
 import { filterName, filtersFor } from "../state/filters.js";
@@ -56,7 +55,7 @@ async function load(view) {
   const results = (await Promise.all(batches)).flat();
   const selected = results.find(({ totals }) => totals.some(([name]) => name === view.metric.name));
   return {
-    response: results.map(({ response }) => response).find(findIncomplete) ?? selected?.response,
+    response: selected?.response,
     totals: new Map(results.flatMap(({ totals }) => totals)),
   };
 }

@@ -27,7 +27,7 @@ class View {
 
   /** Whether the metric has no counts at all. */
   get isEmpty() {
-    return this.probed.items.length === 0 && this.probed.ranges_included === this.probed.ranges_total;
+    return this.probed.items.length === 0;
   }
 
   /** The value of `compare`, if there is a comparison. */
@@ -86,8 +86,7 @@ async function defaultPeriod(view, days) {
   if (!holdsEveryKey(view.metric)) {
     return { window: "all" };
   }
-  // During an outage, missing counts say nothing about the period.
-  if (view.isEmpty || view.probed.ranges_included < view.probed.ranges_total) {
+  if (view.isEmpty) {
     return recent;
   }
   const run = (parameters) => query(view.namespace.name, { metric: view.metric.name, ...parameters }, view.signal)

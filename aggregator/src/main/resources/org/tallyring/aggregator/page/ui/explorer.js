@@ -6,7 +6,7 @@
 import { demoProgress } from "../api/demo.js";
 import { isApproximate, keepsValues } from "../api/namespaces.js";
 import { CACHE_MILLIS } from "../api/query.js";
-import { describeGaps, describeResponse, findIncomplete } from "../format/metadata.js";
+import { describeResponse } from "../format/metadata.js";
 import { addDays, formatTime } from "../format/times.js";
 import { nearestRetained, NO_PERIOD } from "../state/period.js";
 import { link, navigate, onStateChange } from "../state/url-state.js";
@@ -20,20 +20,17 @@ import { renderToolbar } from "./toolbar.js";
 const PROBE_MILLIS = 1000;
 const RETRY_MILLIS = 2000;
 
-const fingerprint = ({ probed }) => JSON.stringify([probed.total_count, probed.items, describeGaps(probed)]);
+const fingerprint = ({ probed }) => JSON.stringify([probed.total_count, probed.items]);
 
 /** Only an exact sum changes with every increment, and the probe reads only the selected metric. */
 const probeMissesChanges = ({ metric, state }) => keepsValues(metric) || isApproximate(metric) || state.sort || state.score;
 
 /** Returns the response that the freshness line describes. */
 function renderStatus(view, panels, failure) {
-  const responses = [...panels.map((panel) => panel.response).filter(Boolean), view.probed];
-  // A panel's scan can lack ranges that the probe has, and the reverse.
-  const incomplete = responses.find(findIncomplete);
-  const [response] = responses;
+  const response = panels.map((panel) => panel.response).find(Boolean) ?? view.probed;
   const asOf = response.as_of && formatTime(response.as_of, view.zone, "seconds");
-  const problem = failure ? `${failure.message} The numbers below may be stale. Retrying…` : describeGaps(incomplete ?? view.probed);
-  showWarning(problem || view.progress, Boolean(failure || incomplete));
+  const problem = failure && `${failure.message} The numbers below may be stale. Retrying…`;
+  showWarning(problem || view.progress, Boolean(failure));
   patch(byId("freshness"),
     element("span", { class: problem ? "dot broken" : response.final ? "dot" : "dot live" }),
     describeResponse(response, view.zone),
@@ -102,7 +99,7 @@ export function explore({ groups, onView, adaptState, defaultDays = 28 }) {
       signal.throwIfAborted();
     }
     view.progress = await demoProgress(view);
-    showWarning(describeGaps(view.probed) || view.progress, Boolean(findIncomplete(view.probed)));
+    showWarning(view.progress);
     renderToolbar(view);
     onView(view);
     await Promise.all(groups.map((group) => Panel.show(group, view)));

@@ -1,6 +1,5 @@
 // Loads and refreshes the sections of a page.
 
-import { describeGaps, findIncomplete } from "../format/metadata.js";
 import { byId, element, patch } from "./dom.js";
 
 /** A panel pauses this many times as long as the queries of its group took, which bounds the load. */
@@ -86,7 +85,7 @@ export class Panel {
     const { startedAt, endedAt, latency, failure } = this.#loaded;
     const budget = Math.max(this.#definition.minPauseMillis, Math.min(MAX_PAUSE_MILLIS, PAUSE_FACTOR * latency));
     const isTransient = failure && (failure.status === 0 || failure.status === 503 || failure.status === 429);
-    const pause = isTransient || (this.response && describeGaps(this.response)) ? RETRY_MILLIS
+    const pause = isTransient ? RETRY_MILLIS
       : Math.max(budget, changedAt > startedAt ? 0 : IDLE_REFRESH_MILLIS);
     return performance.now() - endedAt >= pause;
   }
@@ -107,10 +106,9 @@ export class Panel {
     this.#section.classList.remove("loading");
     // After a failed refresh the earlier result stays. That of another view would be wrong.
     this.#section.classList.toggle("failed", !data);
-    this.#section.classList.toggle("incomplete", Boolean(findIncomplete(data?.response)));
     // With an earlier result on screen, the page's banner reports a lost connection.
     const isReported = failure?.status === 0 && data;
-    patch(this.#message, isReported ? "" : failure?.message ?? (data.response && describeGaps(data.response)));
+    patch(this.#message, isReported ? "" : failure?.message);
     if (!failure) {
       this.#definition.render(data, view);
     }
