@@ -70,7 +70,7 @@ final class CliReference {
       | 0 | Success. A server also exits with 0 after a clean stop on Ctrl-C or SIGTERM. |
       | 1 | The command failed, or ranges are missing from the result of a query. |
       | 2 | Usage error: an invalid command, option, value or setting. |
-      | 3 | The command finished, but rejected some of its input. |
+      | 3 | The command finished, but rejected some of its input, or its output lacks counts. |
 
       ## Environment variables
 

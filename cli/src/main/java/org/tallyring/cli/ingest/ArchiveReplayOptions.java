@@ -33,7 +33,7 @@ final class ArchiveReplayOptions {
   @Option(
       names = "--with-sources",
       description =
-          "With a restored namespace, and an event archive that has a gap or files from before 0.8.0: also count the increments that came from Kafka or a --source. Reading those sources again can then count twice, or skip the gap.")
+          "With a restored namespace, and an event archive that has a gap or files from before 0.8.0: also count the increments that came from Kafka or files. Reading those sources again can then count twice, or skip the gap.")
   private boolean withSources;
 
   /** The settings of a replay, given the time zone of the archived namespace. */
