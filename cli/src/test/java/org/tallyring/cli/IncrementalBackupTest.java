@@ -144,15 +144,54 @@ final class IncrementalBackupTest {
   }
 
   @Test
-  void restoreNamesTheNewestBackupOfEachCluster() {
+  void restoreMakesTheOperatorChooseAmongClusters() {
     backUp(A);
     String ofA = backUp(A);
     String restore = "restore --server " + source.address();
     assertThat(run(restore).err()).doesNotContain("clusters");
     String ofB = backUp(B);
 
-    assertThat(run(restore).err())
-        .contains("has backups of 2 clusters", ofA + " (cluster a, 3 keys)", ofB + " (cluster b,");
+    Shell.Outcome undecided = run(restore);
+
+    assertThat(undecided.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(undecided.err())
+        .contains("has backups of 2 clusters", ofA + " (cluster a, 3 keys)", ofB + " (cluster b,")
+        .doesNotContain("checking backup");
+    assertThat(run(restore + " --backup " + ofA).err()).contains("checking backup " + ofA);
+  }
+
+  private static void flipLastBit(Path block) throws IOException {
+    byte[] bytes = Files.readAllBytes(block);
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(block, bytes);
+  }
+
+  @Test
+  void aBlockWithAFlippedBitIsRepairedForAllBackups() throws IOException {
+    // The second cluster has no backup yet, but the same content.
+    for (Cluster next : List.of(A, new Cluster("b", 2, 5, A.history()))) {
+      String earlier = backUp(A);
+      flipLastBit(firstBlock());
+      source.cluster = next;
+
+      Shell.Outcome backup = run("backup --server " + source.address() + " --to");
+
+      assertThat(intactBackups()).contains(earlier);
+      assertThat(backup.err()).containsOnlyOnce(firstBlock() + " is damaged");
+      assertThat(backup.exitCode()).isEqualTo(ExitCode.DONE);
+    }
+  }
+
+  @Test
+  void aBackupWithAFlippedBitDoesNotReplaceAnIntactOne() throws IOException {
+    backUp(A);
+    Path block = firstBlock();
+    backUp(new Cluster("a", 1, 6, "other"));
+    backUp(A);
+    flipLastBit(block);
+
+    assertThat(run("backups prune --keep 1").err()).contains(block + " is damaged");
+    assertThat(column(0, "backups list")).hasSize(3);
   }
 
   @Test

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,9 +49,14 @@ final class ObjectStorageIT {
 
   private static S3Server s3;
 
+  @SuppressWarnings("NullAway.Init")
+  @AutoClose
+  private static Standalone cluster;
+
   @BeforeAll
   static void start() throws IOException {
     s3 = S3Server.start(processes);
+    cluster = Standalone.start(processes);
   }
 
   @AfterAll
@@ -171,14 +177,39 @@ final class ObjectStorageIT {
   }
 
   @Test
+  void aBackupRewritesTheBlocksWithAFlippedBit() throws IOException {
+    String location = "s3://backups/flipped --endpoint " + s3.endpoint();
+    Tally tally = cluster.tally();
+    tally.succeed("record oak-desk");
+    String first = tally.succeed("backup --output tsv --to " + location).lastLine();
+    String restore = "--replace --namespace default " + location;
+    String restoreFirst = restore + " --backup " + first.split("\t", -1)[3];
+    try (ObjectStore store = open("flipped", s3.endpoint())) {
+      store.lock();
+      for (String block : store.list("blocks/").keySet()) {
+        byte[] content = store.read(block).orElseThrow();
+        content[content.length / 2] ^= 1;
+        store.write(block, content);
+      }
+    }
+    assertThat(tally.run("restore", restore.split(" ")).stderr()).contains("is damaged");
+
+    assertThat(tally.succeed("backup --to " + location).stderr()).contains("is damaged");
+
+    tally.succeed("restore " + restore);
+    tally.succeed("restore " + restoreFirst);
+    assertThat(tally.succeed("count oak-desk --window all --output tsv").lines())
+        .containsExactly("oak-desk\t1");
+  }
+
+  @Test
   void exportsTheSameFilesAsToADirectoryAndResumes() throws IOException {
     Path rows =
         Files.writeString(
             processes.directory().resolve("rows.csv"),
             "key,time,price\na,2026-01-01T00:10:00Z,1.5\nb,2026-01-01T01:10:00Z,2\na,2026-01-01T02:10:00Z,3\n");
     Path local = processes.directory().resolve("lake");
-    try (Standalone cluster = Standalone.start(processes);
-        ObjectStore store = open("lake", s3.endpoint())) {
+    try (ObjectStore store = open("lake", s3.endpoint())) {
       Tally tally = cluster.tally();
       tally.run(
           "namespace",

@@ -125,6 +125,12 @@ public final class BackupCommand extends AdminCommand {
       }
       BackupManifest manifest = backup.manifest();
       String id = repository.add(manifest);
+      for (String file : repository.blocks().damagedFiles()) {
+        console.note(
+            file
+                + " is damaged, so this backup did not reuse it. `tally backups check` shows"
+                + " whether the earlier backups are intact again");
+      }
       Listing listing = new Listing("namespaces", "namespace", "keys", "bytes", "backup");
       for (BackedUpNamespace namespace : manifest.getNamespacesList()) {
         String name = namespace.getDefinition().getName();

@@ -263,12 +263,16 @@ final class BackupRepository {
     return new Pruned(List.copyOf(old), blocks.retainOnly(needed), clusters.keySet());
   }
 
-  /** Verifies the blocks of a backup whose stored size is unknown or has changed. */
+  /** Verifies the blocks of a backup, except those that this process knows to be intact. */
   private void requireBlocks(String id) throws IOException {
-    for (BackupBlock block : blocksOf(read(id)).toList()) {
-      if (!blocks.contains(block)) {
-        blocks.get(block);
-      }
-    }
+    List<BackupBlock> needed = blocksOf(read(id)).toList();
+    Workers.forEach(
+        needed.size(),
+        started -> {},
+        i -> {
+          if (!blocks.isReusable(needed.get(i))) {
+            blocks.get(needed.get(i));
+          }
+        });
   }
 }

@@ -51,8 +51,14 @@ final class BlockStore {
   /** The stored size of each block, by file name. */
   private final NavigableMap<String, Long> sizes;
 
-  /** The files that a lifecycle rule has made unreadable. A write makes one readable again. */
-  private final Set<String> archived = ConcurrentHashMap.newKeySet();
+  /** The files that a lifecycle rule had made unreadable. A write makes one readable again. */
+  private final Set<String> archived;
+
+  /** The files that this process has written, or has read and found intact. */
+  private final Set<String> intact = ConcurrentHashMap.newKeySet();
+
+  /** The files that {@link #isReusable} has found damaged, including those rewritten since. */
+  private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
   /** The files that each tombstone lists. */
   private final SetMultimap<String, String> tombstones = HashMultimap.create();
@@ -71,7 +77,7 @@ final class BlockStore {
     }
     sizes = new ConcurrentSkipListMap<>(store.list(DIRECTORY));
     sizes.keySet().removeIf(FILE.asMatchPredicate().negate());
-    archived.addAll(store.listArchived(DIRECTORY));
+    archived = store.listArchived(DIRECTORY);
   }
 
   /** The name of a block's file, without its suffix. */
@@ -94,13 +100,29 @@ final class BlockStore {
     return sizes.subMap(name, name + Character.MAX_VALUE).keySet().stream();
   }
 
-  /** Whether a backup may rely on the block's file. Compares its size, and does not read it. */
-  boolean contains(BackupBlock block) {
-    return fileOf(block)
-        .filter(file -> !archived.contains(file))
-        .map(sizes::get)
-        .filter(size -> size > 0 && size == block.getStoredBytes())
-        .isPresent();
+  /**
+   * Whether a backup may rely on the block's file. Reads the file once, because a damaged block
+   * that never changes would otherwise be part of every later backup.
+   */
+  boolean isReusable(BackupBlock block) throws IOException {
+    String file = fileOf(block).orElse(null);
+    if (file == null) {
+      return false;
+    }
+    if (!intact.contains(file) && !damaged.contains(file) && !archived.contains(file)) {
+      try {
+        get(block);
+        intact.add(file);
+      } catch (DamagedBackupException e) {
+        damaged.add(file);
+      }
+    }
+    return intact.contains(file);
+  }
+
+  /** The paths or URLs of the files that were found damaged. */
+  List<String> damagedFiles() {
+    return damaged.stream().sorted().map(store::describe).toList();
   }
 
   /** The compressed size of some blocks, counting each once. */
@@ -113,7 +135,8 @@ final class BlockStore {
   }
 
   /**
-   * Stores a block, unless it exists.
+   * Stores a block, unless it exists and is intact. A damaged file is replaced, which also repairs
+   * the earlier backups that list it.
    *
    * @param onWrite receives the compressed size of a new block
    */
@@ -128,10 +151,10 @@ final class BlockStore {
     Lock lock = writeLocks.get(block.getSha256());
     lock.lock();
     try {
-      if (!contains(block)) {
+      if (!isReusable(block)) {
         String file = fileOf(block).orElse("%s-%016x".formatted(nameOf(block), random.nextLong()));
         store.write(file, compressed);
-        archived.remove(file);
+        intact.add(file);
         sizes.put(file, (long) compressed.length);
         onWrite.accept(compressed.length);
       }

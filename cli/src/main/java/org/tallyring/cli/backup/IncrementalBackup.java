@@ -10,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,8 +39,8 @@ import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Copies namespaces from the range owners to a repository. It skips the history files that the
- * cluster's newest backup has, because those never change. The small states of a namespace share a
- * block, and namespaces never do. Not thread-safe.
+ * cluster's newest backup has intact, because those never change. The small states of a namespace
+ * share a block, and namespaces never do. Not thread-safe.
  */
 final class IncrementalBackup {
 
@@ -85,18 +84,30 @@ final class IncrementalBackup {
             .setStartedAtMillis(started.toEpochMilli());
     List<String> own = repository.idsByCluster(console::note).get(topology.getClusterId());
     if (own != null) {
-      for (BackedUpFile file : repository.read(own.get(own.size() - 1)).getFilesList()) {
-        // In a backup of a shard before 0.5.0, every file has the token 0.
-        if (file.getFile().getToken() != 0
-            && file.getBlocksList().stream().allMatch(blocks::contains)) {
-          knownOf(file.getRangeId()).put(file.getFile(), file);
-        }
+      List<BackedUpFile> files = repository.read(own.get(own.size() - 1)).getFilesList();
+      try (TaskProgress progress =
+          TaskProgress.of("check", "files", console.terminal().err(), System.err)) {
+        Workers.forEach(
+            files.size(), i -> progress.at(i, files.size()), i -> reuseIfIntact(files.get(i)));
       }
     }
   }
 
+  private void reuseIfIntact(BackedUpFile file) throws IOException {
+    // In a backup of a shard before 0.5.0, every file has the token 0.
+    if (file.getFile().getToken() == 0) {
+      return;
+    }
+    for (BackupBlock block : file.getBlocksList()) {
+      if (!blocks.isReusable(block)) {
+        return;
+      }
+    }
+    knownOf(file.getRangeId()).put(file.getFile(), file);
+  }
+
   private Map<HistoryFile, BackedUpFile> knownOf(int rangeId) {
-    return known.computeIfAbsent(rangeId, first -> new HashMap<>());
+    return known.computeIfAbsent(rangeId, first -> new ConcurrentHashMap<>());
   }
 
   /** Backs up at most {@link #BATCH_SIZE} namespaces, or none of them if it fails. */

@@ -81,7 +81,7 @@ final class BlockStoreTest {
                         : method.invoke(store, arguments)));
     AtomicLong written = new AtomicLong();
 
-    assertThat(next.contains(block)).isFalse();
+    assertThat(next.isReusable(block)).isFalse();
     next.put(CONTENT, written::addAndGet);
     next.put(CONTENT, written::addAndGet);
 
