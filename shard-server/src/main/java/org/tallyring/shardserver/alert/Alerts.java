@@ -33,7 +33,6 @@ public final class Alerts implements AutoCloseable {
   /** The webhooks of a range, and the ownership term whose events they read. */
   private record Served(EventSource source, RangeWebhooks webhooks) {}
 
-  private final String cluster;
   private final String shardId;
   private final IntFunction<Optional<EventSource>> ranges;
   private final DeliveryStore store;
@@ -58,7 +57,6 @@ public final class Alerts implements AutoCloseable {
    * @param executor must run tasks serially
    */
   public Alerts(
-      String cluster,
       String shardId,
       IntFunction<Optional<EventSource>> ranges,
       DeliveryStore store,
@@ -66,7 +64,6 @@ public final class Alerts implements AutoCloseable {
       ScheduledExecutorService executor,
       ShardClock clock,
       MeterRegistry registry) {
-    this.cluster = cluster;
     this.shardId = shardId;
     this.ranges = ranges;
     this.store = store;
@@ -186,7 +183,7 @@ public final class Alerts implements AutoCloseable {
         executor,
         (target, progress, save) ->
             new WebhookDispatcher(
-                target, cluster, source, sender, progress, save, executor, clock, meters));
+                target, sender.cluster(), source, sender, progress, save, executor, clock, meters));
   }
 
   @Override

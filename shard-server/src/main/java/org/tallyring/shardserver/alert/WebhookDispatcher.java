@@ -38,7 +38,7 @@ final class WebhookDispatcher {
   static final long READ_RETRY_MILLIS = 1_000;
 
   private final WebhookTarget target;
-  private final String cluster;
+  private final ClusterIdentity cluster;
   private final EventSource source;
   private final WebhookSender sender;
   private final ScheduledExecutorService executor;
@@ -68,7 +68,7 @@ final class WebhookDispatcher {
    */
   WebhookDispatcher(
       WebhookTarget target,
-      String cluster,
+      ClusterIdentity cluster,
       EventSource source,
       WebhookSender sender,
       WebhookDelivery progress,

@@ -30,6 +30,7 @@ public final class WebhookGateway implements WebhookSender, AutoCloseable {
 
   private record Id(long originUid, String webhook, int revision) {}
 
+  private final ClusterIdentity cluster;
   private final Supplier<WebhookSender> senders;
   private final LongSupplier nanos;
   private final Consumer<PauseWebhookRequest> otherShards;
@@ -44,20 +45,27 @@ public final class WebhookGateway implements WebhookSender, AutoCloseable {
    * @param otherShards passes a pause to their {@link #pause}, without blocking
    */
   public WebhookGateway(
+      ClusterIdentity cluster,
       String shardId,
       InstantSource clock,
       LongSupplier nanos,
       Consumer<PauseWebhookRequest> otherShards) {
-    this(() -> new HttpSender(clock, shardId + "-webhooks"), nanos, otherShards);
+    this(cluster, () -> new HttpSender(clock, shardId + "-webhooks"), nanos, otherShards);
   }
 
   WebhookGateway(
+      ClusterIdentity cluster,
       Supplier<WebhookSender> senders,
       LongSupplier nanos,
       Consumer<PauseWebhookRequest> otherShards) {
+    this.cluster = cluster;
     this.senders = senders;
     this.nanos = nanos;
     this.otherShards = otherShards;
+  }
+
+  ClusterIdentity cluster() {
+    return cluster;
   }
 
   private synchronized WebhookSender sender() {
@@ -121,7 +129,7 @@ public final class WebhookGateway implements WebhookSender, AutoCloseable {
       return CompletableFuture.completedFuture(
           failed("not sent: the receiver's Retry-After ends in " + (pause.toSeconds() + 1) + " s"));
     }
-    return send(target, WebhookMessage.test(namespace.getName(), webhook, nowMillis))
+    return send(target, WebhookMessage.test(cluster, namespace.getName(), webhook, nowMillis))
         // A late Retry-After still counts.
         .copy()
         .orTimeout(TEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)

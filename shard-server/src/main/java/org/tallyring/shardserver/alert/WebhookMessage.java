@@ -34,23 +34,26 @@ record WebhookMessage(String id, byte[] body) {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  static WebhookMessage of(String cluster, Webhook webhook, Event event) {
+  static WebhookMessage of(ClusterIdentity cluster, Webhook webhook, Event event) {
     String salt =
         webhook.getIdSalt() == 0 ? "" : "-" + HexFormat.of().toHexDigits(webhook.getIdSalt());
     ObjectNode document =
-        webhook.getFormat() == WebhookFormat.WEBHOOK_FORMAT_SLACK ? slack(event) : standard(event);
-    return of(cluster + "-" + event.getRangeId() + "-" + event.getNumber() + salt, document);
+        webhook.getFormat() == WebhookFormat.WEBHOOK_FORMAT_SLACK
+            ? slack(cluster, event)
+            : standard(cluster, event);
+    return of(cluster.name() + "-" + event.getRangeId() + "-" + event.getNumber() + salt, document);
   }
 
   /** A message that reports no event. Each has a new id, so that no receiver deduplicates it. */
-  static WebhookMessage test(String namespace, Webhook webhook, long nowMillis) {
-    ObjectNode document = JSON.createObjectNode();
-    document.put("type", "webhook_test").put("timestamp", EventText.time(nowMillis));
+  static WebhookMessage test(
+      ClusterIdentity cluster, String namespace, Webhook webhook, long nowMillis) {
+    ObjectNode document = envelope(cluster, "webhook_test", nowMillis);
     document.putObject("data").put("namespace", namespace).put("webhook", webhook.getName());
     return of(
         "test-" + UUID.randomUUID(),
         webhook.getFormat() == WebhookFormat.WEBHOOK_FORMAT_SLACK
-            ? slack("This is a test of the webhook " + webhook.getName() + " in " + namespace)
+            ? slack(
+                cluster, "This is a test of the webhook " + webhook.getName() + " in " + namespace)
             : document);
   }
 
@@ -62,16 +65,21 @@ record WebhookMessage(String id, byte[] body) {
     }
   }
 
-  private static ObjectNode standard(Event event) {
+  private static ObjectNode standard(ClusterIdentity cluster, Event event) {
     Map<String, Object> fields = EventText.fields(event);
-    ObjectNode document = JSON.createObjectNode();
-    document.put("type", String.valueOf(fields.remove("kind")));
-    document.put("timestamp", EventText.time(event.getJournalTimeMillis()));
-    document.putPOJO("data", fields);
-    return document;
+    String type = String.valueOf(fields.remove("kind"));
+    return envelope(cluster, type, event.getJournalTimeMillis()).putPOJO("data", fields);
   }
 
-  private static ObjectNode slack(Event event) {
+  private static ObjectNode envelope(ClusterIdentity cluster, String type, long timeMillis) {
+    return JSON.createObjectNode()
+        .put("type", type)
+        .put("timestamp", EventText.time(timeMillis))
+        .put("cluster", cluster.name())
+        .put("cluster_id", cluster.id());
+  }
+
+  private static ObjectNode slack(ClusterIdentity cluster, Event event) {
     ThresholdExceeded crossing = event.getThresholdExceeded();
     boolean newLevel = event.getKind() == EventKind.EVENT_KIND_THRESHOLD_NEW_LEVEL;
     String change =
@@ -110,10 +118,11 @@ record WebhookMessage(String id, byte[] body) {
             event.getNamespace(),
             bounds.isEmpty() ? "" : " (" + String.join(", ", bounds) + ")",
             window(crossing));
-    return slack(text);
+    return slack(cluster, text);
   }
 
-  private static ObjectNode slack(String text) {
+  private static ObjectNode slack(ClusterIdentity cluster, String sentence) {
+    String text = sentence + " (cluster " + cluster.name() + ", " + cluster.id() + ")";
     // Escape the text, so that Slack does not render a key as a mention, a link or formatting.
     return JSON.createObjectNode()
         .put("text", text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"))

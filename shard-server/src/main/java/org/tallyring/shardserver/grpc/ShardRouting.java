@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.PauseWebhookRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.alert.ClusterIdentity;
 import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -41,6 +42,7 @@ public final class ShardRouting {
   private final WebhookGateway webhooks;
 
   public ShardRouting(
+      String cluster,
       ShardContext shard,
       ShardRanges ranges,
       Coordination coordination,
@@ -59,8 +61,10 @@ public final class ShardRouting {
     router =
         new BatchRouter(
             shard.table().rangeCount(), ranges, owners, forwarding, namespaces, shard.meters());
+    var identity = new ClusterIdentity(cluster, watch.view().config().getId());
     webhooks =
-        new WebhookGateway(shard.id(), clock(), shard.environment()::nanos, this::pauseElsewhere);
+        new WebhookGateway(
+            identity, shard.id(), clock(), shard.environment()::nanos, this::pauseElsewhere);
   }
 
   /** See {@link NamespaceDirectory#find}. */

@@ -97,7 +97,8 @@ public final class ShardServer implements AutoCloseable {
     var calls = new InFlightCalls(settings.limits().calls());
     var threads = new CallThreads(settings.shardId(), !settings.isSingleProcess());
     var routing =
-        new ShardRouting(shard.context(), ranges, coordination, peers.channels(), scheduler);
+        new ShardRouting(
+            settings.cluster(), shard.context(), ranges, coordination, peers.channels(), scheduler);
     this.services =
         new ShardServices(
             settings.cluster(),
@@ -134,7 +135,6 @@ public final class ShardServer implements AutoCloseable {
     this.drain = new ShardDrain(settings.shardId(), coordination);
     this.alerts =
         new Alerts(
-            settings.cluster(),
             settings.shardId(),
             rangeId -> ranges.find(rangeId).map(EventSource.class::cast),
             coordination.deliveries(),

@@ -75,7 +75,7 @@ class RangeWebhooksTest {
             (target, progress, save) ->
                 new WebhookDispatcher(
                     target,
-                    "main",
+                    new ClusterIdentity("main", "5f3a"),
                     range,
                     receiver,
                     progress,

@@ -41,7 +41,10 @@ class WebhookGatewayTest {
                   new DeliveryException("status 429", Duration.ofSeconds(60), false));
         };
     return new WebhookGateway(
-        () -> receiver, () -> nanos, pause -> shards.forEach(each -> each.pause(pause)));
+        new ClusterIdentity("main", "5f3a"),
+        () -> receiver,
+        () -> nanos,
+        pause -> shards.forEach(each -> each.pause(pause)));
   }
 
   private void alert(int shard, int rangeId, Webhook webhook) {
@@ -49,7 +52,7 @@ class WebhookGatewayTest {
     range.cross(1);
     new WebhookDispatcher(
             new WebhookTarget(Crossings.NAMESPACE, Crossings.UID, webhook, KEY),
-            "main",
+            shards.get(shard).cluster(),
             range,
             shards.get(shard),
             WebhookDelivery.getDefaultInstance(),

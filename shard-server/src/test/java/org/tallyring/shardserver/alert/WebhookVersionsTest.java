@@ -18,6 +18,7 @@ import org.tallyring.proto.v1.Window;
 
 final class WebhookVersionsTest {
 
+  private static final ClusterIdentity CLUSTER = new ClusterIdentity("main", "5f3a");
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final Webhook PAGER = Webhook.newBuilder().setName("pager").build();
   private static final NamespaceDefinition SHOP =
@@ -39,7 +40,7 @@ final class WebhookVersionsTest {
           .build();
 
   private static String id(Webhook webhook) {
-    return WebhookMessage.of("main", webhook, EVENT).id();
+    return WebhookMessage.of(CLUSTER, webhook, EVENT).id();
   }
 
   @Test
@@ -85,9 +86,9 @@ final class WebhookVersionsTest {
   void escapesKeysInSlackMessages() {
     Webhook slack = PAGER.toBuilder().setFormat(WebhookFormat.WEBHOOK_FORMAT_SLACK).build();
 
-    assertThat(new String(WebhookMessage.of("main", slack, EVENT).body(), StandardCharsets.UTF_8))
+    assertThat(new String(WebhookMessage.of(CLUSTER, slack, EVENT).body(), StandardCharsets.UTF_8))
         .startsWith(
-            "{\"text\":\"busy: &lt;!channel&gt; reached 12 clicks in shop (limit 10), in all time\"");
+            "{\"text\":\"busy: &lt;!channel&gt; reached 12 clicks in shop (limit 10), in all time (cluster main, 5f3a)\"");
   }
 
   @Test
@@ -98,7 +99,7 @@ final class WebhookVersionsTest {
 
     assertThat(
             new String(
-                WebhookMessage.of("main", slack, event.build()).body(), StandardCharsets.UTF_8))
+                WebhookMessage.of(CLUSTER, slack, event.build()).body(), StandardCharsets.UTF_8))
         .contains("stays at a new level", "(formerly 900, threshold 50%)");
   }
 
@@ -115,7 +116,7 @@ final class WebhookVersionsTest {
 
     assertThat(
             new String(
-                WebhookMessage.of("main", slack, drop.build()).body(), StandardCharsets.UTF_8))
+                WebhookMessage.of(CLUSTER, slack, drop.build()).body(), StandardCharsets.UTF_8))
         .contains("busy: the total fell to 12 clicks in shop (usually 900), on the day 2026-03-02");
   }
 }

@@ -210,7 +210,7 @@ public final class ShardCluster {
     ShardServices served =
         new ShardServices(
             "test",
-            new ShardRouting(context, held, connection, peers, scheduler),
+            new ShardRouting("main", context, held, connection, peers, scheduler),
             new ClusterAdmin(
                 new RangeListing(id, connection, held, peer -> RangeListing.request(peers, peer)),
                 dryRun -> rebalance(id, dryRun),

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +32,7 @@ public final class AlertReceiver implements AutoCloseable {
   private static final String SECRET_PREFIX = "whsec_";
 
   private final Map<String, String> keys = new ConcurrentHashMap<>();
+  private final Set<String> clusters = ConcurrentHashMap.newKeySet();
   private final List<String> violations = new CopyOnWriteArrayList<>();
   private final AtomicInteger failures = new AtomicInteger();
   private final AtomicLong retryAfterSeconds = new AtomicLong();
@@ -70,6 +72,11 @@ public final class AlertReceiver implements AutoCloseable {
   /** The keys of the received alerts, by message id. For a total, its rule and the message type. */
   public Map<String, String> keys() {
     return Map.copyOf(keys);
+  }
+
+  /** The name and id of each cluster that has sent a message. */
+  public Set<String> clusters() {
+    return Set.copyOf(clusters);
   }
 
   /** Describes bad signatures, and ids that were reused for another key. */
@@ -118,11 +125,13 @@ public final class AlertReceiver implements AutoCloseable {
           .equals(exchange.getRequestHeaders().getFirst("webhook-signature"))) {
         violations.add(id + ": wrong signature");
       }
-      JsonNode data = json.readTree(body).path("data");
+      JsonNode message = json.readTree(body);
+      clusters.add(message.path("cluster").asText() + " " + message.path("cluster_id").asText());
+      JsonNode data = message.path("data");
       String key =
           data.has("key")
               ? data.get("key").textValue()
-              : data.path("rule").textValue() + " " + json.readTree(body).path("type").textValue();
+              : data.path("rule").textValue() + " " + message.path("type").textValue();
       String before = keys.put(id, key);
       if (before != null && !before.equals(key)) {
         violations.add(id + ": another message than before");
