@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.Row;
 import org.tallyring.client.recording.SourceSection;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
@@ -216,6 +217,14 @@ public final class SourceRecorder implements AutoCloseable {
    */
   public long countsId() {
     return countsId;
+  }
+
+  /**
+   * Queries the current {@link #countsId}, followed by those of the counts that it was restored
+   * from, in this or another cluster, latest first.
+   */
+  public List<Long> lineage() {
+    return Lineage.uids(definition());
   }
 
   /**

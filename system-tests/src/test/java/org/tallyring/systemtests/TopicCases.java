@@ -381,22 +381,26 @@ abstract class TopicCases {
     assertThat(wrong.stderr()).doesNotContain("--from");
   }
 
-  @Test
-  void aReaderInTheFormerDefaultGroupIsResumed() {
-    createTopic("upgraded", 1);
-    send("upgraded", 0, 40, TopicCases::order);
-    TallyProcess former = command("upgraded", "upgraded", "--group", "tallyring", "--from", "end");
-    until(() -> former.stderr().contains("press Ctrl-C to stop"));
-    send("upgraded", 0, 100, TopicCases::order);
-    awaitTotal("upgraded", "clicks", 100);
+  @ParameterizedTest
+  @ValueSource(ints = {0, 100})
+  void aReaderInTheFormerDefaultGroupIsResumed(int counted) {
+    String name = "upgraded" + counted;
+    String group = "tallyring." + name + ".clicks";
+    createTopic(name, 1);
+    send(name, 0, 40, TopicCases::order);
+    TallyProcess former = command(name, name, "--group", group, "--from", "end");
+    awaitCommitted(group, name, 40);
+    send(name, 0, counted, TopicCases::order);
+    awaitCommitted(group, name, 40 + counted);
     former.terminate();
-    send("upgraded", 0, 100, TopicCases::order);
+    send(name, 0, 100, TopicCases::order);
 
-    TallyProcess upgraded = command("upgraded", "upgraded", "--from", "end");
+    TallyProcess upgraded = command(name, name, "--from", "end");
 
-    awaitTotal("upgraded", "clicks", 200);
+    awaitTotal(name, "clicks", counted + 100);
     upgraded.terminate();
     assertThat(upgraded.stdout()).isEqualTo("counted 100, left out 0\n");
+    assertThat(upgraded.stderr()).contains("as " + group + ".");
   }
 
   @Test

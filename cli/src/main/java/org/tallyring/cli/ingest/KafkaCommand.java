@@ -61,8 +61,7 @@ public final class KafkaCommand implements Callable<Integer> {
 
   private static final String FROM_RULE = "beginning, end, or a time such as 2026-12-01T00:00:00Z";
 
-  /** The default group of earlier releases, which all readers shared. */
-  private static final String FORMER_GROUP = "tallyring";
+  private static final String GROUP_PREFIX = "tallyring.";
 
   private final Console console;
 
@@ -84,7 +83,7 @@ public final class KafkaCommand implements Callable<Integer> {
       names = "--group",
       paramLabel = "NAME",
       description =
-          "The consumer group, whose members share the partitions. Each namespace and metric needs its own. Default: tallyring.NAMESPACE.METRIC.")
+          "The consumer group, whose members share the partitions. Each cluster, namespace and metric needs its own. Default: tallyring.NAMESPACE.METRIC.CLUSTER_ID.")
   private @Nullable String group;
 
   @Option(
@@ -142,8 +141,7 @@ public final class KafkaCommand implements Callable<Integer> {
     InputColumns mapping = columns.columns(metric);
     ReplayPlan plan =
         ReplayPlan.of(mapping, timeFormat, ZoneOffset.UTC, metric, created.parse(mapping, metric));
-    TopicSettings settings = topicSettings(plan);
-    ReaderOptions options = readerOptions(plan);
+    TopicStart start = start();
     ReplayTarget target = target();
     AvroRecords avro =
         schemaRegistry == null ? null : new AvroRecords(registryUrl(schemaRegistry), topic);
@@ -154,6 +152,14 @@ public final class KafkaCommand implements Callable<Integer> {
       parts.push(connection);
       MessageReader messages =
           new MessageReader(plan, target, connection, rejections, console::note);
+      String destination = counts(plan) + "." + connection.topology().getClusterId();
+      TopicSettings settings =
+          new TopicSettings(
+              bootstrap,
+              topic,
+              group == null ? GROUP_PREFIX + destination : group,
+              start,
+              properties);
       TallyringClient client = newClient(messages, rejections);
       parts.push(client);
       TopicReader reader =
@@ -162,7 +168,7 @@ public final class KafkaCommand implements Callable<Integer> {
               settings,
               RecordReading.withState(
                   (message, state) -> read(message, state, mapping, avro, messages, rejections)),
-              options);
+              readerOptions(plan, destination));
       noteIgnoredStart(reader, settings);
       run(reader, settings.group(), parts, () -> messages.report(console::note));
       return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
@@ -177,25 +183,22 @@ public final class KafkaCommand implements Callable<Integer> {
     }
   }
 
-  private TopicSettings topicSettings(ReplayPlan plan) {
+  /** Names the namespace and the metrics that the records count for. */
+  private String counts(ReplayPlan plan) {
     ColumnRef metricColumn = plan.columns().metric();
     String counted =
         metricColumn == null
             ? String.join(".", new TreeSet<>(plan.fixedMetrics()))
             : "by." + metricColumn.text();
-    return new TopicSettings(
-        bootstrap,
-        topic,
-        group == null ? String.join(".", FORMER_GROUP, namespace.name(), counted) : group,
-        start(),
-        properties);
+    return namespace.name() + "." + counted;
   }
 
-  private ReaderOptions readerOptions(ReplayPlan plan) {
+  private ReaderOptions readerOptions(ReplayPlan plan, String destination) {
     return new ReaderOptions(
         plan.columns().time() == null,
-        group == null && plan.columns().amounts().isEmpty() ? FORMER_GROUP : null,
-        plan.columns().metric() == null ? plan.fixedMetrics().iterator().next() : null);
+        group == null ? GROUP_PREFIX + counts(plan) : null,
+        plan.columns().metric() == null ? plan.fixedMetrics().iterator().next() : null,
+        destination);
   }
 
   private ReplayTarget target() {

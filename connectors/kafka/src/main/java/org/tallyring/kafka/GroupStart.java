@@ -24,6 +24,7 @@ final class GroupStart {
   private final Map<TopicPartition, Checkpoint> initial = new HashMap<>();
 
   private boolean overridden;
+  private boolean resumes;
 
   /** Reads from the beginning, for a topic that was recreated while the reader ran. */
   GroupStart(String topicId) {
@@ -57,6 +58,7 @@ final class GroupStart {
                   partition,
                   commit == null ? Checkpoint.startingAt(offset, topicId) : read(commit));
               OffsetAndMetadata resumed = own.get(partition) == null ? commit : own.get(partition);
+              resumes |= resumed != null;
               overridden |= resumed != null && read(resumed).next() != offset;
             });
   }
@@ -64,6 +66,11 @@ final class GroupStart {
   /** Whether a committed offset overrides the configured start with a different one. */
   boolean isOverridden() {
     return overridden;
+  }
+
+  /** Whether the group had or inherited a commit when the reader was opened. */
+  boolean resumes() {
+    return resumes;
   }
 
   private static Map<TopicPartition, Long> offsets(
@@ -113,7 +120,7 @@ final class GroupStart {
   }
 
   /** Parses a commit. One for a deleted topic of the same name yields offset 0. */
-  private Checkpoint read(OffsetAndMetadata commit) {
+  Checkpoint read(OffsetAndMetadata commit) {
     Checkpoint checkpoint = Checkpoint.of(commit, fromBeginning);
     return checkpoint.topicId() == null || topicId.equals(checkpoint.topicId())
         ? checkpoint.withTopicId(topicId)

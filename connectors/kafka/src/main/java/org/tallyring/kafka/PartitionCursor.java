@@ -133,6 +133,17 @@ final class PartitionCursor {
     return mustReread;
   }
 
+  /** Moves the group's start back to an offset. Returns false if it is not after that offset. */
+  boolean startAtOrBefore(long offset) {
+    if (settled.first() <= offset) {
+      return false;
+    }
+    settled = settled.at(offset, Optional.empty());
+    rewind();
+    uncommitted = true;
+    return true;
+  }
+
   /** Makes {@link #rewind} return to the group's start, because counted records were lost. */
   void invalidate() {
     settled = settled.at(settled.first(), Optional.empty()).withReported(0);

@@ -5,9 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -59,6 +62,23 @@ final class TopicAdmin implements AutoCloseable {
     } catch (GroupAuthorizationException denied) {
       return Map.of();
     }
+  }
+
+  /** The matching groups that this client may describe, sorted. */
+  List<String> groups(Pattern name) {
+    return await(admin().listGroups().all()).stream()
+        .map(GroupListing::groupId)
+        .filter(name.asMatchPredicate())
+        .sorted()
+        .toList();
+  }
+
+  /** The client ids of a group's members. */
+  List<String> members(String group) {
+    return await(admin().describeConsumerGroups(List.of(group)).all()).values().stream()
+        .flatMap(description -> description.members().stream())
+        .map(MemberDescription::clientId)
+        .toList();
   }
 
   private Admin admin() {

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -61,6 +62,8 @@ public final class TopicReader implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   private final TopicSettings settings;
+  private final @Nullable String destination;
+  private final EarlierGroups earlier;
   private final RecordReading reading;
   private final TopicAdmin admin;
   private final TopicSource source;
@@ -80,6 +83,8 @@ public final class TopicReader implements AutoCloseable {
   private volatile boolean stopped;
 
   private GroupStart start;
+  private boolean hasJoined;
+  private boolean hasCheckedMembers;
   private boolean mustCheckPositions;
   private long committedAt = System.nanoTime();
   private long checkedAt = System.nanoTime();
@@ -89,16 +94,28 @@ public final class TopicReader implements AutoCloseable {
       RecordReading reading,
       TopicAdmin admin,
       TopicSource source,
-      Map<TopicPartition, OffsetAndMetadata> inherited) {
+      ReaderOptions options) {
     this.settings = settings;
+    destination = options.destination();
+    earlier = new EarlierGroups(admin, source, options.formerGroup());
     this.reading = reading;
     this.admin = admin;
     this.source = source;
+    Map<String, Object> properties = settings.consumer();
+    if (destination != null) {
+      properties.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, clientIdPrefix() + destination);
+    }
     consumer =
-        new KafkaConsumer<>(
-            settings.consumer(), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     try {
-      start = new GroupStart(consumer, settings, source.topicId(), inherited);
+      // Queried before the commits, because another member commits before it counts.
+      boolean hasCounted = options.metric() != null && source.hasCounted();
+      start = new GroupStart(consumer, settings, source.topicId(), earlier.inherited());
+      if (hasCounted && !start.resumes() && settings.start().equals(TopicStart.END)) {
+        throw new KafkaException(
+            "metric %s has counted records of the topic, but group %s has no offsets, so a start at the end could skip records. Start at the time at which counting began; no record counts twice"
+                .formatted(options.metric(), settings.group()));
+      }
       startOverridden = start.isOverridden();
     } catch (RuntimeException failure) {
       consumer.close();
@@ -131,14 +148,12 @@ public final class TopicReader implements AutoCloseable {
       String former = options.formerGroup();
       if (former != null && !admin.isAuthorizedFor(settings.group())) {
         logger.warn(
-            "Kafka denies access to group {}, so this reader stays in group {}. No other namespace or metric may use it",
+            "Kafka denies access to group {}, so this reader stays in group {}. No other cluster may use it",
             settings.group(),
             former);
-        return new TopicReader(settings.inGroup(former), reading, admin, source, Map.of());
+        return new TopicReader(settings.inGroup(former), reading, admin, source, options);
       }
-      Map<TopicPartition, OffsetAndMetadata> inherited =
-          former != null && source.hasCounted() ? admin.commits(former) : Map.of();
-      return new TopicReader(settings, reading, admin, source, inherited);
+      return new TopicReader(settings, reading, admin, source, options);
     } catch (RuntimeException failure) {
       admin.close();
       throw failure;
@@ -235,6 +250,11 @@ public final class TopicReader implements AutoCloseable {
   /** Every path that does not record a whole poll seeks all partitions, so that none skips it. */
   private void pollAndRecord() {
     ConsumerRecords<byte[], byte[]> messages = poll();
+    // Only a newcomer checks, so that it never stops a running reader.
+    if (destination != null && hasJoined && !hasCheckedMembers) {
+      requireOneDestination();
+      hasCheckedMembers = true;
+    }
     boolean due = problem != null || System.nanoTime() - checkedAt >= CHECK_INTERVAL.toNanos();
     // After the poll: if the id is still the same, the records are from this topic.
     if ((due || !messages.isEmpty()) && switchToRecreatedTopic()) {
@@ -322,9 +342,14 @@ public final class TopicReader implements AutoCloseable {
   private boolean rewindIfReplaced() {
     long countsId = source.recorder().countsId();
     boolean replaced = false;
-    if (countsId != Checkpoint.UNKNOWN) {
-      for (PartitionCursor cursor : cursors.values()) {
-        replaced |= cursor.adoptCountsId(countsId);
+    if (countsId != Checkpoint.UNKNOWN
+        && cursors.values().stream().anyMatch(cursor -> cursor.position().countsId() != countsId)) {
+      // The counts may come from another cluster, whose group started earlier than this one.
+      Map<TopicPartition, OffsetAndMetadata> inherited = earlier.ofLineage();
+      for (Map.Entry<TopicPartition, PartitionCursor> each : cursors.entrySet()) {
+        OffsetAndMetadata commit = inherited.get(each.getKey());
+        replaced |= commit != null && each.getValue().startAtOrBefore(start.read(commit).first());
+        replaced |= each.getValue().adoptCountsId(countsId);
       }
     }
     if (replaced) {
@@ -408,6 +433,22 @@ public final class TopicReader implements AutoCloseable {
           });
     }
     seekAll();
+  }
+
+  private String clientIdPrefix() {
+    return "tallyring/" + settings.topic() + "/";
+  }
+
+  /** Readers with different destinations would each count only their share of the partitions. */
+  private void requireOneDestination() {
+    for (String member : admin.members(settings.group())) {
+      if (member.startsWith(clientIdPrefix()) && !member.equals(clientIdPrefix() + destination)) {
+        throw new KafkaException(
+            "group %s has a reader that counts into %s, not into %s. Use another group, or stop that reader"
+                .formatted(
+                    settings.group(), member.substring(clientIdPrefix().length()), destination));
+      }
+    }
   }
 
   private void updateProgress() {
@@ -504,6 +545,7 @@ public final class TopicReader implements AutoCloseable {
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
       onPartitionsLost(partitions);
       revoked.keySet().retainAll(consumer.assignment());
+      hasJoined = true;
     }
 
     @Override
