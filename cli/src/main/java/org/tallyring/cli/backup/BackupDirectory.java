@@ -108,6 +108,11 @@ final class BackupDirectory {
    * @throws CliException if the backup is incomplete or damaged, or lacks a selected namespace
    */
   List<SavedNamespace> verify(List<String> selected) {
+    return verify(selected, /* withoutWebhooks= */ false);
+  }
+
+  /** As {@link #verify(List)}, and may omit the webhooks of the namespaces. */
+  List<SavedNamespace> verify(List<String> selected, boolean withoutWebhooks) {
     Map<String, JsonNode> entries = readManifest();
     List<SavedNamespace> namespaces = new ArrayList<>();
     for (String name : SavedNamespace.select(entries.keySet(), selected)) {
@@ -124,11 +129,11 @@ final class BackupDirectory {
       }
       namespaces.add(
           new SavedNamespace(
-              file.header().getNamespace(),
+              file.header(withoutWebhooks).getNamespace(),
               secrets,
               file.file().toFile().length(),
               Optional::empty,
-              snapshots -> snapshots.upload(file)));
+              snapshots -> snapshots.upload(file, withoutWebhooks)));
     }
     return namespaces;
   }

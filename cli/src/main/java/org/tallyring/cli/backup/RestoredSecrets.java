@@ -1,5 +1,6 @@
 package org.tallyring.cli.backup;
 
+import java.net.URI;
 import java.time.Instant;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
@@ -7,11 +8,18 @@ import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
 
-/** Gives the webhooks of a restored namespace their secrets from the backup. */
+/** Reports the webhooks of a restored namespace, and gives them their secrets from the backup. */
 record RestoredSecrets(AdminCommand cluster, SavedNamespace saved) {
 
   void apply() {
     for (Webhook webhook : saved.definition().getWebhooksList()) {
+      // The rest of the URL often holds a secret.
+      cluster.console.note(
+          "webhook %s of %s is live, and sends alerts to %s. If this cluster is a copy, restore again with --replace --without-webhooks"
+              .formatted(
+                  webhook.getName(),
+                  saved.definition().getName(),
+                  URI.create(webhook.getUrl()).getHost()));
       saved.secrets().stream()
           .filter(each -> each.getWebhook().equals(webhook.getName()))
           .findAny()

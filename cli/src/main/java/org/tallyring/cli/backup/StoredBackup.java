@@ -58,6 +58,13 @@ final class StoredBackup {
     digest = BlockStore.sha256(manifest.toByteArray());
   }
 
+  /** The same backup without webhooks. Its uploads have other names, because its digest differs. */
+  StoredBackup withoutWebhooks() {
+    BackupManifest.Builder edited = manifest.toBuilder();
+    edited.getNamespacesBuilderList().forEach(each -> each.getDefinitionBuilder().clearWebhooks());
+    return new StoredBackup(blocks, edited.build());
+  }
+
   /**
    * Verifies the blocks of some namespaces, and returns those.
    *

@@ -10,6 +10,7 @@ import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.proto.internal.v1.PortableBlock;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
@@ -106,7 +107,14 @@ public final class SnapshotClient {
 
   /** Stores a file as a snapshot unless an interrupted restore has done so; returns its name. */
   public String upload(SnapshotFile file) {
-    String name = "file-%08x".formatted(file.crc32c());
+    return upload(file, /* withoutWebhooks= */ false);
+  }
+
+  /** As {@link #upload(SnapshotFile)}, and may omit the webhooks of the file's namespace. */
+  public String upload(SnapshotFile file, boolean withoutWebhooks) {
+    String name = "file-%08x%s".formatted(file.crc32c(), withoutWebhooks ? "-no-webhooks" : "");
+    PortableBlock header =
+        PortableBlock.newBuilder().setHeader(file.header(withoutWebhooks)).build();
     long[] sent = {0};
     try {
       upload(
@@ -114,7 +122,7 @@ public final class SnapshotClient {
           upload ->
               file.forEach(
                   block -> {
-                    upload.send(block);
+                    upload.send(sent[0] == 0 ? header.toByteString() : block);
                     upload.progress(++sent[0], file.blocks());
                   }));
     } catch (IOException e) {

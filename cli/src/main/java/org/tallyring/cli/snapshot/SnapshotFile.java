@@ -52,6 +52,13 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     return new SnapshotFile(file, header[0], blocks[0], crc);
   }
 
+  /** The header, from whose namespace the webhooks may be omitted. */
+  public PortableHeader header(boolean withoutWebhooks) {
+    return withoutWebhooks
+        ? header.toBuilder().setNamespace(header.getNamespace().toBuilder().clearWebhooks()).build()
+        : header;
+  }
+
   /** Passes all blocks except the end block to a consumer. */
   public void forEach(BlockConsumer consumer) throws IOException {
     if (read(file, consumer) != crc32c) {
