@@ -190,9 +190,6 @@ final class DebeziumIT {
   void restCountsAsSqlWithOneRequestPerEventAndRejectsASecondSnapshot() {
     String namespace = create("cdc-rest");
     String mapping = String.join("&", MAPPING);
-    String advice =
-        post(namespace, mapping, values(changes, "lines").get(0)).body().path("message").asText();
-    mapping += "&" + advice.substring(advice.indexOf("first_snapshot="));
 
     for (String event : values(changes, "lines")) {
       RestResponse response = post(namespace, mapping, event);
@@ -245,7 +242,7 @@ final class DebeziumIT {
 
     post(
         create("cdc-keyless"),
-        "changes=debezium&key=column1&amount=units=column2&first_snapshot=any",
+        "changes=debezium&key=column1&amount=units=column2",
         snapshot.repeat(2));
 
     assertThat(cluster.api().counts("cdc-keyless", "units", List.of("a")))

@@ -62,7 +62,7 @@ public final class RestServices {
         List.of(
             new QueryResource(queries, rendered),
             new TopKStreamResource(queries, watches, lifetime, rendered),
-            new EventsResource(cluster, writes, namespaces, authenticator, registry),
+            new EventsResource(cluster, writes, namespaces, admin, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(admin),
             new MetricsResource(admin),

@@ -1,5 +1,7 @@
 package org.tallyring.systemtests.sharedcluster;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -96,6 +98,22 @@ final class ChangeEventsIT {
     assertCounts(namespace, "a", 1);
   }
 
+  @Test
+  void aSnapshotIntoAMetricWithCountsMustBeNamed() throws IOException {
+    String row = "{\"op\":\"r\",\"source\":{\"lsn\":%d},\"after\":{\"sku\":\"a\"}}";
+    Path first = Files.writeString(processes.directory().resolve("1.jsonl"), row.formatted(1));
+    Path second = Files.writeString(processes.directory().resolve("2.jsonl"), row.formatted(2));
+    String namespace = create();
+    cluster.tally().succeed("record b --metric rest --namespace " + namespace);
+
+    Matcher advice = Pattern.compile("first_snapshot=\\w+").matcher(post(first, namespace, "key=sku"));
+    assertThat(advice.find()).isTrue();
+    post(first, namespace, "key=sku&" + advice.group());
+    assertThat(post(second, namespace, "key=sku&" + advice.group())).contains("a second snapshot");
+
+    assertThat(cluster.api().counts(namespace, "rest", List.of("a"))).containsEntry("a", 100L);
+  }
+
   private static void assertCounts(String namespace, String key, long expected) {
     for (String metric : List.of("file", "rest")) {
       assertThat(cluster.api().counts(namespace, metric, List.of(key)))
@@ -131,10 +149,6 @@ final class ChangeEventsIT {
   private static String post(Path file, String namespace, String mapping) throws IOException {
     String path =
         "/v1/namespaces/" + namespace + "/events?changes=debezium&metric=rest&partial=true&";
-    return cluster
-        .api()
-        .post(path + mapping + "&first_snapshot=any", Files.readString(file))
-        .body()
-        .toString();
+    return cluster.api().post(path + mapping, Files.readString(file)).body().toString();
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.web.ingest;
 
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Longs;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -59,6 +60,7 @@ public final class EventsResource {
   private final Cluster cluster;
   private final RecordCalls calls;
   private final NamespaceCache namespaces;
+  private final FirstSnapshots snapshots;
   private final Authenticator authenticator;
   private final MeterRegistry registry;
 
@@ -66,11 +68,13 @@ public final class EventsResource {
       Cluster cluster,
       RecordCalls calls,
       NamespaceCache namespaces,
+      ForwardedAdminService admin,
       Authenticator authenticator,
       MeterRegistry registry) {
     this.cluster = cluster;
     this.calls = calls;
     this.namespaces = namespaces;
+    this.snapshots = new FirstSnapshots(admin);
     this.authenticator = authenticator;
     this.registry = registry;
   }
@@ -191,18 +195,23 @@ public final class EventsResource {
     // Events that count 1 each mean the same for every metric.
     if (Stream.of("delta", "amount", "changes").noneMatch(parameters.all()::containsKey)) {
       return CompletableFuture.completedFuture(
-          mapping.apply(new MappedMetrics(NamespaceDefinition.getDefaultInstance())));
+          mapping.apply(new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null)));
     }
+    Function<NamespaceDefinition, CompletableFuture<MappedMetrics>> metrics =
+        definition ->
+            snapshots
+                .stateOf(definition, parameters)
+                .thenApply(state -> new MappedMetrics(definition, state.orElse(null)));
     return namespaces
         .resolve(namespace, "")
-        .thenApply(MappedMetrics::new)
+        .thenCompose(metrics)
         .thenComposeAsync(
             cached -> {
               SentEvents sent = mapping.apply(cached);
               return cached.missed()
                   ? namespaces
                       .reload(namespace)
-                      .thenApply(MappedMetrics::new)
+                      .thenCompose(metrics)
                       .thenApplyAsync(mapping, context.eventLoop())
                   : CompletableFuture.completedFuture(sent);
             },

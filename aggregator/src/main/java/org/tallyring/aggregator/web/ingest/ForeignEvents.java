@@ -69,7 +69,7 @@ final class ForeignEvents {
       Pattern.compile("--(" + String.join("|", PARAMETERS).replace('_', '-') + ")(?![\\w-])( ?)");
 
   private final Parameters parameters;
-  private final Metrics metrics;
+  private final MappedMetrics metrics;
   private final MappedEvents events = new MappedEvents();
 
   /** Whether an event that does not fit the mapping is rejected alone, instead of its request. */
@@ -80,7 +80,7 @@ final class ForeignEvents {
 
   private record Mapping(InputColumns columns, JsonEvents reader, RowParser parser) {}
 
-  ForeignEvents(Parameters parameters, Metrics metrics) {
+  ForeignEvents(Parameters parameters, MappedMetrics metrics) {
     this.metrics = metrics;
     this.parameters = parameters;
   }
@@ -273,16 +273,21 @@ final class ForeignEvents {
     }
     InputColumns columns = MappingOptions.parse(options, name -> name);
     String timeFormat = parameters.text("time_format");
-    return new Mapping(
-        columns,
-        JsonEvents.of(columns, Strings.nullToEmpty(parameters.text("first_snapshot"))),
+    RowParser parser =
         new RowParser(
             "body",
             () -> LineSpan.NONE,
             TimeFormat.ofMessages(timeFormat, ZoneOffset.UTC, columns.changes()),
             new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
             new TextNormalizer(/* exact= */ true),
-            events));
+            events);
+    String firstSnapshot = Strings.nullToEmpty(parameters.text("first_snapshot"));
+    Map<String, String> earlier = metrics.readerState();
+    if (earlier != null) {
+      parser.resume(earlier);
+      firstSnapshot = JsonEvents.ANY_SNAPSHOT;
+    }
+    return new Mapping(columns, JsonEvents.of(columns, firstSnapshot), parser);
   }
 
   private MetricNames.Resolution metric(String cell) {

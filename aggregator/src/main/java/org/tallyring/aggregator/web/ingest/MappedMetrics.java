@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.web.ingest;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.proto.namespace.Namespaces;
@@ -14,10 +15,17 @@ import org.tallyring.topology.name.NameRules;
 final class MappedMetrics implements Metrics {
 
   private final NamespaceDefinition namespace;
+  private final @Nullable Map<String, String> readerState;
   private boolean missed;
 
-  MappedMetrics(NamespaceDefinition namespace) {
+  MappedMetrics(NamespaceDefinition namespace, @Nullable Map<String, String> readerState) {
     this.namespace = namespace;
+    this.readerState = readerState;
+  }
+
+  /** What all earlier change events of these metrics have shown; null if that is not known. */
+  @Nullable Map<String, String> readerState() {
+    return readerState;
   }
 
   /** Whether the mapping looked up a metric that this definition of the namespace lacks. */

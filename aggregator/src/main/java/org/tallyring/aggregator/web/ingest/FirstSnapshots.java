@@ -1,0 +1,88 @@
+package org.tallyring.aggregator.web.ingest;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
+import org.tallyring.aggregator.web.http.Parameters;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.GetMetricStatsRequest;
+import org.tallyring.proto.v1.GetMetricStatsResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
+
+/**
+ * Remembers, across requests, the Debezium snapshot with which each table's events began. That is
+ * known only if the metrics were empty when this aggregator got their first change event.
+ * Thread-safe.
+ */
+final class FirstSnapshots {
+
+  private static final int MAX_TARGETS = 500;
+  private static final int MAX_ENTRIES_PER_TARGET = 200;
+
+  /**
+   * The counts that a mapping adds to.
+   *
+   * @param metrics empty if the events name them
+   * @param deletions distinguishes a metric from a deleted one with its name
+   */
+  private record Target(long namespaceUid, Set<String> metrics, int deletions) {}
+
+  private final ForwardedAdminService admin;
+  private final Cache<Target, Optional<Map<String, String>>> states =
+      Caffeine.newBuilder().maximumSize(MAX_TARGETS).build();
+
+  FirstSnapshots(ForwardedAdminService admin) {
+    this.admin = admin;
+  }
+
+  /** Returns the reader's state that requests share; empty if a request must stand alone. */
+  CompletableFuture<Optional<Map<String, String>>> stateOf(
+      NamespaceDefinition namespace, Parameters parameters) {
+    if (parameters.text("changes") == null || parameters.text("first_snapshot") != null) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    Set<String> metrics =
+        Stream.of("metric", "amount")
+            .flatMap(name -> parameters.all().getOrDefault(name, List.of()).stream())
+            .map(amount -> amount.split("=", 2)[0].strip())
+            .collect(Collectors.toSet());
+    int deletions =
+        metrics.stream().mapToInt(name -> namespace.getDeletedMetricsOrDefault(name, 0)).sum();
+    Target target = new Target(namespace.getUid(), metrics, deletions);
+    Map<Target, Optional<Map<String, String>>> known = states.asMap();
+    if (known.containsKey(target)) {
+      return CompletableFuture.completedFuture(known.getOrDefault(target, Optional.empty()));
+    }
+    return admin
+        .call(
+            AdminServiceGrpc.getGetMetricStatsMethod(),
+            GetMetricStatsRequest.newBuilder().setNamespace(namespace.getName()).build())
+        .thenApply(
+            stats ->
+                stats.getRangesIncluded() < stats.getRangesTotal()
+                    ? Optional.empty()
+                    : known.computeIfAbsent(target, absent -> newState(stats, metrics)));
+  }
+
+  private static Optional<Map<String, String>> newState(
+      GetMetricStatsResponse stats, Set<String> metrics) {
+    boolean hasCounts =
+        stats.getMetricsList().stream()
+            .filter(each -> metrics.isEmpty() || metrics.contains(each.getMetric().getName()))
+            .anyMatch(each -> each.getHits() > 0 || each.getKeys() > 0);
+    return hasCounts
+        ? Optional.empty()
+        : Optional.of(
+            Caffeine.newBuilder()
+                .maximumSize(MAX_ENTRIES_PER_TARGET)
+                .<String, String>build()
+                .asMap());
+  }
+}
