@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -466,6 +467,23 @@ final class UsageTest {
     assertThat(shell.started.get(1))
         .isInstanceOfSatisfying(
             ShardConfig.class, config -> assertThat(config.id()).isEqualTo("shard-1"));
+  }
+
+  @Test
+  void demoHasItsOwnDirectory(@TempDir Path newHome) {
+    String home = System.getProperty("user.home");
+    System.setProperty("user.home", newHome.toString());
+    try {
+      shell.run("standalone");
+      shell.run("standalone", "--demo");
+    } finally {
+      System.setProperty("user.home", home);
+    }
+
+    assertThat(shell.started)
+        .extracting(options -> ((StandaloneOptions) options).data())
+        .containsExactly(
+            newHome.resolve(".tallyring/standalone"), newHome.resolve(".tallyring/demo"));
   }
 
   @Test

@@ -5,9 +5,13 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
+import org.tallyring.proto.file.DurableFiles;
 
 /** A directory with the data of one cluster on this machine, locked while this process uses it. */
 public record DataDirectory(Path root, DirectoryLock lock) implements AutoCloseable {
+
+  /** This file marks data that the demo has created. */
+  private static final String DEMO = "created-by-tallyring-demo";
 
   /**
    * Creates the directory if it is absent, and locks it.
@@ -19,9 +23,44 @@ public record DataDirectory(Path root, DirectoryLock lock) implements AutoClosea
   }
 
   /**
+   * Assigns a directory without data to the demo or to real counts. Generated counts cannot be told
+   * from real ones later, so a directory with data keeps its purpose.
+   *
+   * @throws IOException if it has data of the other kind, or another process uses it
+   */
+  public static void dedicate(Path root, boolean toDemo) throws IOException {
+    try (DataDirectory data = lock(root)) {
+      Path marker = root.resolve(DEMO);
+      if (!Files.exists(data.zooKeeper()) && !Files.exists(data.bookie())) {
+        if (toDemo) {
+          DurableFiles.write(marker, new byte[0]);
+        } else if (Files.isRegularFile(marker)) {
+          DurableFiles.delete(marker);
+        }
+      } else if (!toDemo) {
+        rejectDemoData(root);
+      } else if (!Files.isRegularFile(marker)) {
+        throw new IOException(
+            root
+                + " has data that may include real counts, which the demo would distort. Give the"
+                + " demo a new directory with --data, or omit that option");
+      }
+    }
+  }
+
+  private static void rejectDemoData(Path root) throws IOException {
+    if (Files.isRegularFile(root.resolve(DEMO))) {
+      throw new IOException(
+          root
+              + " has the generated counts of the demo, and only `tally standalone --demo` can use"
+              + " it. Choose another directory for real counts");
+    }
+  }
+
+  /**
    * Locks the directory of a standalone that has run before.
    *
-   * @throws IOException if it has no such data, or the standalone is running
+   * @throws IOException if it has no such data or that of the demo, or the standalone is running
    */
   public static DataDirectory lockExisting(Path root) throws IOException {
     if (!ZooKeeperSeed.hasData(root.resolve("zookeeper"))
@@ -29,6 +68,7 @@ public record DataDirectory(Path root, DirectoryLock lock) implements AutoClosea
       throw new IOException(
           root + " has no data of a standalone. Pass the directory of `tally standalone --data`");
     }
+    rejectDemoData(root);
     try {
       return lock(root);
     } catch (FileSystemException inaccessible) {

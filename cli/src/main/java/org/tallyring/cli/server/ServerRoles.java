@@ -28,6 +28,7 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
 import org.tallyring.connection.Login;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.node.DataDirectory;
 import org.tallyring.node.DirectoryLock;
 import org.tallyring.node.Node;
 import org.tallyring.node.ProcessMetrics;
@@ -69,6 +70,7 @@ public final class ServerRoles implements Roles {
     ServerSecurity security = ServerSecurity.NONE;
     CompletableFuture<Void> failure;
     try {
+      DataDirectory.dedicate(options.data(), options.demo());
       StandaloneAddress address = addressOf(options);
       if (options.secure()) {
         SecurityDirectory directory = SecurityDirectory.ofStandalone(options.data());

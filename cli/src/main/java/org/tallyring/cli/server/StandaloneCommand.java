@@ -11,9 +11,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.node.StandaloneSettings;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "standalone",
@@ -33,10 +31,10 @@ public final class StandaloneCommand implements Callable<Integer> {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      defaultValue = "${sys:user.home}/.tallyring/standalone",
       description =
-          "The data directory; created if it is missing. Default: ~/.tallyring/standalone.")
-  private Path data = Path.of(System.getProperty("user.home"), ".tallyring", "standalone");
+          "The data directory; created if it is missing. Default: ~/.tallyring/standalone, or"
+              + " ~/.tallyring/demo with --demo.")
+  private @Nullable Path data;
 
   @Option(
       names = "--shards",
@@ -115,10 +113,10 @@ public final class StandaloneCommand implements Callable<Integer> {
 
   @Option(
       names = "--demo",
-      description = "Generate the traffic of a small shop, and show a live top 10.")
+      description =
+          "Generate the traffic of a small shop, and show a live top 10. The demo and other"
+              + " standalones cannot use each other's data directories.")
   private boolean demo;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   public StandaloneCommand(Roles roles) {
     this.roles = roles;
@@ -157,12 +155,15 @@ public final class StandaloneCommand implements Callable<Integer> {
 
   /** Falls back to a temporary directory for the demo, so that it runs without a writable home. */
   private Path usableData() {
-    if (canBeWritten(data)) {
-      return data;
+    Path chosen =
+        data == null
+            ? Path.of(System.getProperty("user.home"), ".tallyring", demo ? "demo" : "standalone")
+            : data;
+    if (canBeWritten(chosen)) {
+      return chosen;
     }
-    boolean explicit = spec.commandLine().getParseResult().hasMatchedOption("--data");
-    if (explicit || !demo) {
-      throw CliException.usage("--data", data, "a directory that can be created and written to");
+    if (data != null || !demo) {
+      throw CliException.usage("--data", chosen, "a directory that can be created and written to");
     }
     try {
       return Files.createTempDirectory("tallyring-demo-");

@@ -59,10 +59,7 @@ final class DemoSchema {
             .build());
   }
 
-  /**
-   * A metric may already exist without labels, such as {@code clicks} or one from an earlier
-   * release.
-   */
+  /** A metric may already exist without labels, such as {@code clicks}. */
   private static void defineMetric(
       Namespaces namespaces, String namespace, String metric, int scale) {
     MetricOptions options =

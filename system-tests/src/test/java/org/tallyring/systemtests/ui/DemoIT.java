@@ -29,15 +29,24 @@ final class DemoIT {
   @RegisterExtension static final Tab tab = new Tab();
   @RegisterExtension static final Processes processes = new Processes();
 
-  private static TallyProcess start(String data, int port, String... options) {
+  private static TallyProcess launch(String data, int port, String... options) {
     List<String> arguments = new ArrayList<>(List.of("standalone", "--port=" + port));
     arguments.add("--data=" + processes.directory().resolve(data));
     arguments.addAll(List.of(options));
-    TallyProcess process =
-        processes.start(
-            data, List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), arguments);
+    return processes.start(
+        data, List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), arguments);
+  }
+
+  private static TallyProcess start(String data, int port, String... options) {
+    TallyProcess process = launch(data, port, options);
     process.awaitOutput("tallyring is ready", TIMEOUT);
     return process;
+  }
+
+  private static void assertRejected(String data, int port, String message, String... options) {
+    TallyProcess process = launch(data, port, options);
+    assertThat(process.awaitExit(TIMEOUT)).isEqualTo(1);
+    assertThat(process.stderr()).contains(message);
   }
 
   /**
@@ -76,15 +85,12 @@ final class DemoIT {
       assertThat(tab.find("#warning")).containsText("Cannot reach the server.");
       assertThat(tab.find("#ranking-rows tr").first()).isVisible();
 
-      // The demo of earlier releases created these metrics without labels.
-      TallyProcess earlier = start("crashed", port);
-      for (String metric : List.of("views", "purchases")) {
-        String definition = "{\"name\": \"" + metric + "\"}";
-        assertThat(api.post("/v1/namespaces/default/metrics", definition).status()).isEqualTo(200);
-      }
+      assertRejected("clean", port, "only `tally standalone --demo` can use it");
+      TallyProcess plain = start("real", port);
       assertThat(tab.find("#warning")).isEmpty();
       tab.page().navigate("about:blank");
-      earlier.terminate();
+      plain.terminate();
+      assertRejected("real", port, "may include real counts", "--demo");
 
       TallyProcess crashed = start("crashed", port, "--demo");
       String recentViews =
