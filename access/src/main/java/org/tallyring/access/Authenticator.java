@@ -6,12 +6,9 @@ import com.google.common.cache.LoadingCache;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,14 +16,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.certificate.CertificateNames;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
@@ -45,7 +40,7 @@ public final class Authenticator {
 
   /** Parsing is slow, and every call between servers has the certificate of its connection. */
   private static final LoadingCache<X509Certificate, List<String>> CERTIFICATE_NAMES =
-      CacheBuilder.newBuilder().weakKeys().build(CacheLoader.from(Authenticator::names));
+      CacheBuilder.newBuilder().weakKeys().build(CacheLoader.from(CertificateNames::of));
 
   private final @Nullable CallerFile file;
   private final Map<String, Caller> builtInCallers;
@@ -233,28 +228,5 @@ public final class Authenticator {
         .map(name -> callers.get(CallerLine.ofCertificate(name)))
         .filter(Objects::nonNull)
         .findFirst();
-  }
-
-  /** Returns the common name and the subject alternative names that are strings. */
-  private static List<String> names(X509Certificate certificate) {
-    List<String> names = new ArrayList<>();
-    try {
-      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        if (part.getType().equalsIgnoreCase("CN")) {
-          names.add(part.getValue().toString());
-        }
-      }
-      Collection<List<?>> alternativeNames = certificate.getSubjectAlternativeNames();
-      if (alternativeNames != null) {
-        for (List<?> other : alternativeNames) {
-          if (other.get(1) instanceof String name) {
-            names.add(name);
-          }
-        }
-      }
-    } catch (InvalidNameException | CertificateParsingException e) {
-      log.debug("Cannot read the subject alternative names of a client certificate", e);
-    }
-    return names;
   }
 }

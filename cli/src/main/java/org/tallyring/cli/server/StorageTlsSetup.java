@@ -3,6 +3,7 @@ package org.tallyring.cli.server;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.cli.config.StorageTls;
 import org.tallyring.node.zookeeper.ZooKeeperPort;
 import org.tallyring.proto.credential.CertificateFiles;
@@ -47,7 +48,8 @@ final class StorageTlsSetup {
 
   /** Opens the files and reloads them periodically, so that a renewal needs no restart. */
   private static CertificateFiles reloading(StorageTls tls) {
-    CertificateFiles files = CertificateFiles.open(tls.certificate(), tls.key(), tls.authorities());
+    CertificateFiles files =
+        ServerCertificates.open(tls.certificate(), tls.key(), tls.authorities());
     ScheduledExecutorService timer = LoggingScheduler.daemon("storage-certificates");
     long seconds = Credentials.READ_EVERY.toSeconds();
     var unused = timer.scheduleWithFixedDelay(files::reload, seconds, seconds, TimeUnit.SECONDS);

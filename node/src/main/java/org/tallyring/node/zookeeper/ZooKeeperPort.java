@@ -10,7 +10,7 @@ public enum ZooKeeperPort {
   PLAIN,
   /** Plaintext and TLS, while a cluster migrates from one to the other. */
   EITHER,
-  /** Mutual TLS only, with a client certificate signed by the cluster's CA. */
+  /** Mutual TLS only, with a server's certificate signed by the cluster's CA. */
   ENCRYPTED;
 
   /**

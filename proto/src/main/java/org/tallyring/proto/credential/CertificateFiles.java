@@ -2,6 +2,7 @@ package org.tallyring.proto.credential;
 
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
+import io.grpc.util.AdvancedTlsX509TrustManager.SslSocketAndEnginePeerVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,13 +52,21 @@ public final class CertificateFiles {
   private volatile @Nullable X509Certificate own;
 
   private CertificateFiles(
-      @Nullable Path certificate, @Nullable Path key, @Nullable Path authorities) {
+      @Nullable Path certificate,
+      @Nullable Path key,
+      @Nullable Path authorities,
+      @Nullable SslSocketAndEnginePeerVerifier verifier) {
     this.certificate = certificate;
     this.key = key;
     this.authorities = authorities;
     keys = certificate == null ? null : new AdvancedTlsX509KeyManager();
     try {
-      trust = authorities == null ? null : AdvancedTlsX509TrustManager.newBuilder().build();
+      trust =
+          authorities == null
+              ? null
+              : AdvancedTlsX509TrustManager.newBuilder()
+                  .setSslSocketAndEnginePeerVerifier(verifier)
+                  .build();
       lastRead = read();
       install(lastRead);
     } catch (GeneralSecurityException | IOException e) {
@@ -76,6 +85,17 @@ public final class CertificateFiles {
    */
   public static CertificateFiles open(
       @Nullable Path certificate, @Nullable Path key, @Nullable Path authorities) {
+    return open(certificate, key, authorities, null);
+  }
+
+  /**
+   * As {@link #open(Path, Path, Path)}, with a further check of each peer that the CAs have signed.
+   */
+  public static CertificateFiles open(
+      @Nullable Path certificate,
+      @Nullable Path key,
+      @Nullable Path authorities,
+      @Nullable SslSocketAndEnginePeerVerifier verifier) {
     if (certificate == null && key != null) {
       throw new IllegalArgumentException(
           "certificate: none (expected: the certificate for " + key + ")");
@@ -84,7 +104,7 @@ public final class CertificateFiles {
       throw new IllegalArgumentException(
           "key: none (expected: the private key for " + certificate + ")");
     }
-    return new CertificateFiles(certificate, key, authorities);
+    return new CertificateFiles(certificate, key, authorities, verifier);
   }
 
   /** Returns the key manager; null if there is no certificate. */

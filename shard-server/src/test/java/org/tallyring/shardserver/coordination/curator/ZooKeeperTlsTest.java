@@ -26,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.proto.credential.CertificateFiles;
 
 /** Tests TLS between the servers of an ensemble, using ZooKeeper's quorum sockets. */
@@ -41,7 +42,7 @@ final class ZooKeeperTlsTest {
   void listen() throws IOException {
     issue();
     files =
-        CertificateFiles.open(
+        ServerCertificates.open(
             directory.resolve("server.pem"),
             directory.resolve("server.key"),
             directory.resolve(CertificateAuthority.CERTIFICATE));
@@ -64,7 +65,7 @@ final class ZooKeeperTlsTest {
     Instant now = Instant.now();
     CertificateAuthority.in(directory, now)
         .issue(
-            "server",
+            ServerCertificates.NAME,
             List.of(host),
             now,
             directory.resolve("server.pem"),
@@ -143,6 +144,20 @@ final class ZooKeeperTlsTest {
     anonymous.init(null, new TrustManager[] {files.trustManager()}, null);
 
     assertThatThrownBy(() -> handshake(anonymous.getSocketFactory().createSocket(), "localhost"))
+        .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void rejectsACallerOfTheSameCa() throws Exception {
+    Path certificate = directory.resolve("billing.pem");
+    Path key = directory.resolve("billing.key");
+    CertificateAuthority.in(directory, Instant.now())
+        .issue("billing", List.of("localhost"), Instant.now(), certificate, key);
+    SSLContext caller =
+        CertificateFiles.open(certificate, key, directory.resolve(CertificateAuthority.CERTIFICATE))
+            .context();
+
+    assertThatThrownBy(() -> handshake(caller.getSocketFactory().createSocket(), "localhost"))
         .isInstanceOf(IOException.class);
   }
 }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.testkit.Tier;
 
@@ -26,11 +27,18 @@ import org.tallyring.testkit.Tier;
 @SuppressWarnings("try") // BookKeeper declares InterruptedException on close.
 final class TlsOnlyAuthProviderTest {
   @Test
-  void aBookieAcceptsTlsAndRejectsPlaintext(@TempDir Path directory) throws Exception {
+  void aBookieAcceptsOnlyServersWithTls(@TempDir Path directory) throws Exception {
     Path certificate = directory.resolve("server.pem");
     Path key = directory.resolve("server.key");
     CertificateAuthority.in(directory, Instant.now())
-        .issue("server", List.of("127.0.0.1"), Instant.now(), certificate, key);
+        .issue(ServerCertificates.NAME, List.of("127.0.0.1"), Instant.now(), certificate, key);
+    Path callerCertificate = directory.resolve("billing.pem");
+    Path callerKey = directory.resolve("billing.key");
+    CertificateAuthority.in(directory, Instant.now())
+        .issue("billing", List.of("127.0.0.1"), Instant.now(), callerCertificate, callerKey);
+    Map<String, Object> caller =
+        BookieTls.settings(
+            callerCertificate, callerKey, directory.resolve("ca.pem"), /* allowPlaintext= */ false);
     Map<String, Object> tls =
         BookieTls.settings(
             certificate, key, directory.resolve("ca.pem"), /* allowPlaintext= */ false);
@@ -59,6 +67,7 @@ final class TlsOnlyAuthProviderTest {
 
         append(metadata, tls);
         assertThatThrownBy(() -> append(metadata, Map.of())).isInstanceOf(BKException.class);
+        assertThatThrownBy(() -> append(metadata, caller)).isInstanceOf(BKException.class);
       }
     }
   }
