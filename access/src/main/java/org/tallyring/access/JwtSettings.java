@@ -7,7 +7,7 @@ import java.net.URI;
  *
  * @param keys the URL or file of the issuer's public keys (JWKS)
  * @param issuer the required {@code iss} claim; empty to accept any
- * @param audience the required {@code aud} claim; empty to accept any
+ * @param audience the required {@code aud} claim
  * @param subject the claim that names the caller
  * @param roles the claim that holds the roles, as a list or a space-separated string; dots select
  *     nested fields

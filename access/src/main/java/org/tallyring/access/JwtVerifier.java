@@ -111,10 +111,7 @@ final class JwtVerifier {
       exact.issuer(settings.issuer());
     }
     processor.setJWTClaimsSetVerifier(
-        new DefaultJWTClaimsVerifier<>(
-            settings.audience().isEmpty() ? null : settings.audience(),
-            exact.build(),
-            Set.of("exp")) {
+        new DefaultJWTClaimsVerifier<>(settings.audience(), exact.build(), Set.of("exp")) {
           @Override
           protected Date currentTime() {
             return Date.from(clock.instant());

@@ -127,7 +127,12 @@ final class AuthenticatorTest {
     Authenticator authenticator =
         authenticator(
             new JwtSettings(
-                keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
+                keys.toUri(),
+                "https://login.example",
+                "tallyring",
+                "email",
+                "access.roles",
+                "count-"));
     Files.writeString(keys, new JWKSet(next.toPublicJWK()).toString());
     now = now.minusSeconds(3_600);
     String header = "Bearer " + signed(next, "https://login.example", now.plusSeconds(60));
@@ -149,7 +154,12 @@ final class AuthenticatorTest {
     Authenticator authenticator =
         authenticator(
             new JwtSettings(
-                keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
+                keys.toUri(),
+                "https://login.example",
+                "tallyring",
+                "email",
+                "access.roles",
+                "count-"));
 
     String token = signed(key, "https://login.example", now.plusSeconds(60));
     Caller caller = authenticator.identify("Bearer " + token, null);
@@ -163,6 +173,7 @@ final class AuthenticatorTest {
             signed(key, "https://elsewhere.example", now.plusSeconds(60)),
             signed(key, "https://login.example", now.minusSeconds(3_600)),
             token.substring(0, token.lastIndexOf('.') + 1),
+            signed(key, "https://login.example", "billing", now.plusSeconds(60)),
             "a.b.c")) {
       assertThatThrownBy(() -> authenticator.identify("Bearer " + invalid, null))
           .hasMessageStartingWith("UNAUTHENTICATED");
@@ -174,11 +185,17 @@ final class AuthenticatorTest {
   }
 
   private static String signed(ECKey key, String issuer, Instant end) throws JOSEException {
+    return signed(key, issuer, "tallyring", end);
+  }
+
+  private static String signed(ECKey key, String issuer, String audience, Instant end)
+      throws JOSEException {
     SignedJWT token =
         new SignedJWT(
             new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(key.getKeyID()).build(),
             new JWTClaimsSet.Builder()
                 .issuer(issuer)
+                .audience(audience)
                 .claim("email", "ada@shop.example")
                 .claim(
                     "access",
@@ -201,7 +218,7 @@ final class AuthenticatorTest {
     new CallerFile(directory.resolve("callers")).add("one", grants("admin:*"), null);
     Path none = directory.resolve("none.json");
     assertThatThrownBy(
-            () -> authenticator(new JwtSettings(none.toUri(), "", "", "sub", "roles", "")))
+            () -> authenticator(new JwtSettings(none.toUri(), "", "tallyring", "sub", "roles", "")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("keys: " + none.toUri() + " (expected: an issuer's public keys");
   }

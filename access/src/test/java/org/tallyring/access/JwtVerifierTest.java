@@ -147,7 +147,7 @@ final class JwtVerifierTest {
 
   private JwtVerifier verifier() {
     URI keys = URI.create("http://127.0.0.1:" + issuer.getAddress().getPort() + "/keys");
-    return new JwtVerifier(new JwtSettings(keys, "", "", "sub", "roles", ""), () -> now);
+    return new JwtVerifier(new JwtSettings(keys, "", "tallyring", "sub", "roles", ""), () -> now);
   }
 
   private ECKey publish(String id) throws JOSEException {
@@ -163,7 +163,10 @@ final class JwtVerifierTest {
                 .keyID(key.getKeyID())
                 .type(new JOSEObjectType(type))
                 .build(),
-            new JWTClaimsSet.Builder().expirationTime(Date.from(now.plusSeconds(3_600))).build());
+            new JWTClaimsSet.Builder()
+                .audience("tallyring")
+                .expirationTime(Date.from(now.plusSeconds(3_600)))
+                .build());
     token.sign(new ECDSASigner(key));
     return token.serialize();
   }

@@ -95,6 +95,13 @@ public record SecurityConfig(
     if (keys.isEmpty()) {
       return null;
     }
+    if (settings.get(AUDIENCE).isEmpty()) {
+      settings.reject(
+          AUDIENCE,
+          "none",
+          "the aud claim of the JWTs that your issuer creates for Tallyring, so that auth.jwks"
+              + " does not accept those of other applications");
+    }
     URI address;
     try {
       address = URI.create(keys);
