@@ -79,7 +79,7 @@ x-aggregator: &aggregator
   <<: [*tls, *callers]
   # Read-only credentials for tally commands run in this container.
   TALLY_CA: *authority
-  TALLY_TOKEN_FILE: /etc/tallyring/security/metrics.token
+  TALLY_TOKEN_FILE: /etc/tallyring/security/read.token
   TALLY_AGGREGATOR_HOST: 0.0.0.0
   TALLY_AGGREGATOR_SEEDS: shard-1:7071,shard-2:7071,shard-3:7071
 

@@ -33,7 +33,7 @@ x-settings: &settings
   TALLY_AUDIT_FILE: /var/lib/tallyring/audit.log
   # Read-only credentials for tally commands run in this container.
   TALLY_CA: *authority
-  TALLY_TOKEN_FILE: /etc/tallyring/security/metrics.token
+  TALLY_TOKEN_FILE: /etc/tallyring/security/read.token
 
 x-node: &node
   <<: *process

@@ -201,7 +201,7 @@ securityContext:
 - name: TALLY_CA
   value: {{ include "tallyring.securityFolder" .root }}/ca.pem
 - name: TALLY_TOKEN_FILE
-  value: {{ include "tallyring.securityFolder" .root }}/metrics.token
+  value: {{ include "tallyring.securityFolder" .root }}/read.token
 {{- end }}
 {{- range $name, $value := $settings }}
 - name: TALLY_{{ $name | upper | replace "." "_" | replace "-" "_" }}

@@ -105,11 +105,11 @@ admin.token stay out of it, and a file that the values add, such as a JWKS, is m
     name: {{ include "tallyring.secret" $.root | quote }}
     items: {{ toJson . }}
 {{- end }}
-{{- if and (has .role (list "node" "aggregator")) (not (has "metrics.token" $files)) }}
+{{- if and (has .role (list "node" "aggregator")) (not (has "read.token" $files)) }}
 # Only kubectl exec uses it, and security.existingSecret need not have it.
 - secret:
     name: {{ include "tallyring.secret" .root | quote }}
     optional: true
-    items: [{key: metrics.token, path: metrics.token}]
+    items: [{key: read.token, path: read.token}]
 {{- end }}
 {{- end }}

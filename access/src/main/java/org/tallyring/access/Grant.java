@@ -17,7 +17,7 @@ public record Grant(Role role, String namespace) {
 
   /** The syntax of grants, for error messages. */
   public static final String RULE =
-      "read, ingest, write or admin of a namespace or *, for example write:shop,read:*; or peer";
+      "read, ingest, write or admin of a namespace or *, for example write:shop,read:*; metrics:*; or peer";
 
   /**
    * Parses comma-separated grants.
@@ -32,6 +32,11 @@ public record Grant(Role role, String namespace) {
   private static Grant parseOne(String name, String text) {
     if (text.equals(Role.PEER.text())) {
       return new Grant(Role.PEER, EVERYWHERE);
+    }
+    // With its scope, so that another system's word in a JWT's roles claim grants nothing.
+    Grant metrics = new Grant(Role.METRICS, EVERYWHERE);
+    if (text.equals(metrics.toString())) {
+      return metrics;
     }
     int colon = text.indexOf(':');
     if (colon > 0) {

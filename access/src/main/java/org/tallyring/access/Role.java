@@ -4,7 +4,9 @@ import java.util.Locale;
 
 /** A set of permissions, granted in one namespace or in all. */
 public enum Role {
-  /** Query counts, rankings and events. */
+  /** Scrape {@code /metrics}. Granted only for the whole cluster. */
+  METRICS,
+  /** Query counts, rankings and events. Includes {@link #METRICS}. */
   READ,
   /** Record increments as blind writes, which reveal no count. */
   INGEST,
@@ -20,7 +22,8 @@ public enum Role {
     return this == other
         || this == PEER
         || (this == ADMIN && other != PEER)
-        || (this == WRITE && other == INGEST);
+        || (this == WRITE && other == INGEST)
+        || (this == READ && other == METRICS);
   }
 
   /** Returns the name used in grants, such as {@code read}. */

@@ -164,6 +164,7 @@ final class RpcPermissionsTest {
             "ingest:shop",
             "write:shop",
             "admin:shop",
+            "metrics:*",
             "read:*",
             "write:*",
             "admin:*",

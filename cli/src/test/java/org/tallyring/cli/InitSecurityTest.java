@@ -10,6 +10,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.access.AuthSettings;
+import org.tallyring.access.Authenticator;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.cli.security.SecurityDirectory;
@@ -63,6 +66,7 @@ final class InitSecurityTest {
             "callers",
             "admin.token",
             "metrics.token",
+            "read.token",
             "zookeeper.login");
 
     assertThat(initSecurity("*.shard.svc,::1")).isEqualTo(first);
@@ -74,13 +78,40 @@ final class InitSecurityTest {
   }
 
   @Test
-  void metricsTokenIsReadOnly() throws IOException {
+  void eachTokenHasOnlyItsRole() throws IOException {
     initSecurity("shard-1");
 
-    assertThat(new CallerFile(directory.resolve("callers")).read())
-        .filteredOn(caller -> caller.name().equals("metrics"))
-        .singleElement()
-        .satisfies(caller -> assertThat(Grant.text(caller.grants())).isEqualTo("read:*"));
+    assertThat(rolesOf("metrics.token")).isEqualTo("metrics:*");
+    assertThat(rolesOf("read.token")).isEqualTo("read:*");
+  }
+
+  @Test
+  void aRerunWritesNoRoleThatThePreviousReleaseRejects() throws IOException {
+    new SecurityDirectory(directory).complete(List.of("shard-1"), Instant.now());
+    Path callers = directory.resolve("callers");
+    String earlier = Files.readString(callers).replace("metrics:*", "read:*");
+    Files.writeString(callers, earlier);
+
+    assertThat(initSecurity("shard-1").get("callers"))
+        .startsWith(earlier)
+        .doesNotContain("metrics:*");
+    assertThat(rolesOf("read.token")).isEqualTo("read:*");
+  }
+
+  @Test
+  void aRerunDoesNotBringBackARevokedReadToken() throws IOException {
+    initSecurity("shard-1");
+    new CallerFile(directory.resolve("callers")).remove("container-reader");
+    Map<String, String> revoked = files();
+
+    assertThat(initSecurity("shard-1")).isEqualTo(revoked);
+  }
+
+  private String rolesOf(String tokenFile) throws IOException {
+    AuthSettings settings = new AuthSettings(directory.resolve("callers"), null);
+    String header = "Bearer " + Files.readString(directory.resolve(tokenFile));
+    return Grant.text(
+        Authenticator.of(settings, InstantSource.system()).identify(header, null).grants());
   }
 
   @Test

@@ -91,7 +91,7 @@ public final class RestServices {
     server.service(
         "/metrics",
         new ReadOnly(
-            RequiredPermission.ofCluster(Role.READ),
+            RequiredPermission.ofCluster(Role.METRICS),
             PrometheusExpositionService.of(registry.getPrometheusRegistry())));
     server.serviceUnder("/docs", new ReadOnly(RequiredPermission.ANONYMOUS, new LazyDocService()));
     server.errorHandler(errors);

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Creates the missing TLS and authentication files of a cluster.",
       "These are a certificate authority (CA), one certificate for all servers, the"
-          + " callers file, an admin token, a metrics token, and the shards' ZooKeeper"
-          + " credentials.",
+          + " callers file, an admin token, a read token, a metrics token, and the shards'"
+          + " ZooKeeper credentials.",
       "Renews a generated certificate that expires within 30 days or lacks a host, and keeps its hosts.",
       "Never replaces a file that Tallyring did not create."
     },
@@ -76,6 +76,7 @@ final class InitSecurityCommand implements Callable<Integer> {
           Stream.concat(Stream.of("localhost", "127.0.0.1"), hosts.stream()).distinct().toList(),
           Instant.now());
       files.addZookeeperLogin();
+      files.addReadToken();
       warnings = files.warnings(hosts, Instant.now());
       if (secretStore != null) {
         secretStore.writeFrom(directory);

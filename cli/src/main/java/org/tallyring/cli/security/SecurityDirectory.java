@@ -14,8 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.tallyring.access.CallerFile;
+import org.tallyring.access.CallerLine;
 import org.tallyring.access.Grant;
 import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.file.DurableFiles;
@@ -26,13 +28,15 @@ import org.tallyring.proto.file.DurableFiles;
  */
 public record SecurityDirectory(Path path) {
 
-  /** The name in the server certificate, by which servers authenticate each other. */
-  private static final String SERVER = "tallyring-server";
+  private static final String SERVER = ServerCertificates.NAME;
 
   private static final String ADMIN = "admin";
 
   /** The caller that scrapes metrics, such as Prometheus. */
   private static final String METRICS_CALLER = "metrics";
+
+  /** The caller of commands that run in a server's container. */
+  private static final String READER = "container-reader";
 
   private static final String OWNER_ONLY = "rw-------";
 
@@ -84,7 +88,7 @@ public record SecurityDirectory(Path path) {
     return path.resolve("admin.token");
   }
 
-  /** A token with the read role in all namespaces, which also allows scraping metrics. */
+  /** A token that allows only scraping metrics. */
   public Path metricsToken() {
     return path.resolve("metrics.token");
   }
@@ -112,7 +116,7 @@ public record SecurityDirectory(Path path) {
             adminToken(), file.add(ADMIN, Grant.parse("roles", "admin:*"), null), OWNER_ONLY);
         writeSecret(
             metricsToken(),
-            file.add(METRICS_CALLER, Grant.parse("roles", "read:*"), null),
+            file.add(METRICS_CALLER, Grant.parse("roles", "metrics:*"), null),
             OWNER_ONLY);
       }
     } catch (IOException | IllegalArgumentException e) {
@@ -225,6 +229,26 @@ public record SecurityDirectory(Path path) {
     new SecureRandom().nextBytes(password);
     writeSecret(
         zookeeperLogin(), "tallyring:" + HexFormat.of().formatHex(password), GROUP_READABLE);
+  }
+
+  /**
+   * Generates a token with the read role in all namespaces, for commands in a server's container.
+   * Does nothing if the file or its caller exists, or if the callers file lacks the generated
+   * caller for metrics, which shows that the operator has written it.
+   *
+   * @throws IOException if it cannot be written
+   */
+  public void addReadToken() throws IOException {
+    Path token = path.resolve("read.token");
+    CallerFile file = new CallerFile(callers());
+    try {
+      List<String> names = file.read().stream().map(CallerLine::name).toList();
+      if (names.contains(METRICS_CALLER) && !names.contains(READER) && !Files.exists(token)) {
+        writeSecret(token, file.add(READER, Grant.parse("roles", "read:*"), null), OWNER_ONLY);
+      }
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   /**

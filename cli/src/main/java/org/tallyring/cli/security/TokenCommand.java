@@ -98,7 +98,7 @@ public final class TokenCommand {
         required = true,
         description =
             "Grant a role (read, ingest, write or admin) in a namespace, or with * in all"
-                + " namespaces. Repeatable.")
+                + " namespaces. metrics:* allows only /metrics. Repeatable.")
     private List<String> roles = new ArrayList<>();
 
     @Option(

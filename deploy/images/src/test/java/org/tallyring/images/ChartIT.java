@@ -249,7 +249,7 @@ final class ChartIT {
         .containsOnlyKeys("ca.pem", "server.pem", "server.key", "callers", "zookeeper.login");
     assertThat(chart.secretFiles("aggregator"))
         .containsOnlyKeys(
-            "ca.pem", "server.pem", "server.key", "callers", "metrics.token", "jwks.json");
+            "ca.pem", "server.pem", "server.key", "callers", "read.token", "jwks.json");
   }
 
   @Test

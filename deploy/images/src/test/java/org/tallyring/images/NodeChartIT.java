@@ -129,7 +129,7 @@ final class NodeChartIT {
   void aNodeMountsNoAdminSecret() {
     assertThat(Chart.secretFiles(set("security.tlsSecret=issued")))
         .containsOnlyKeys(
-            "ca.pem", "server.pem", "server.key", "callers", "zookeeper.login", "metrics.token")
+            "ca.pem", "server.pem", "server.key", "callers", "zookeeper.login", "read.token")
         .containsEntry("server.key", "issued/tls.key");
   }
 

@@ -189,7 +189,7 @@ public final class MetricsServer implements AutoCloseable {
     try {
       RequiredPermission.require(
           gate.identify(exchange.getRequestHeaders().getFirst("Authorization"), null),
-          Role.READ,
+          Role.METRICS,
           Grant.EVERYWHERE);
     } catch (StatusRuntimeException denied) {
       int status =

@@ -12,13 +12,23 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.access.AuthSettings;
+import org.tallyring.access.Authenticator;
+import org.tallyring.access.CallerFile;
+import org.tallyring.access.Grant;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.credential.ShownToken;
 
 /** Tests the HTTP endpoints for metrics and probes. */
 final class MetricsServerTest {
@@ -59,6 +69,30 @@ final class MetricsServerTest {
     assertThat(response.headers().firstValue("Content-Type"))
         .hasValue("text/plain; version=0.0.4; charset=utf-8");
     assertThat(response.body()).contains("\ntallyring_increments_total{shard=\"shard-1\"} 3.0\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"metrics:*, 200", "read:*, 200", "read:shop, 403", "write:*, 403"})
+  void aScrapeNeedsTheRoleMetrics(String role, int status, @TempDir Path directory)
+      throws Exception {
+    Path callers = directory.resolve("callers");
+    String token = new CallerFile(callers).add("scraper", Grant.parse("", role), null);
+    ServerSecurity security =
+        new ServerSecurity(
+            null,
+            Authenticator.of(new AuthSettings(callers, null), InstantSource.system(), "peer"),
+            Credentials.of(null, ShownToken.of("peer")),
+            null);
+
+    try (MetricsServer secured =
+        MetricsServer.start("127.0.0.1", 0, registry, () -> health, () -> ready, security)) {
+      HttpRequest scrape =
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + secured.port() + "/metrics"))
+              .header("Authorization", "Bearer " + token)
+              .build();
+
+      assertThat(http.send(scrape, BodyHandlers.discarding()).statusCode()).isEqualTo(status);
+    }
   }
 
   @Test

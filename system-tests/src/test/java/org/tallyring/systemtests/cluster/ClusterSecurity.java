@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.CallerFile;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.proto.credential.CertificateFiles;
@@ -29,6 +30,8 @@ public final class ClusterSecurity {
   static ClusterSecurity create(Path directory, List<String> hosts) {
     SecurityDirectory files = new SecurityDirectory(directory);
     files.complete(hosts, Instant.now());
+    // The previous release uses these files too, and does not know this caller's role.
+    new CallerFile(files.callers()).remove("metrics");
     try {
       files.addZookeeperLogin();
     } catch (IOException e) {

@@ -61,7 +61,7 @@ final class RestAuthorizerTest {
       DELETE /v1/snapshots/{snapshot}: admin:shop admin:*
       GET /healthz: everybody
       GET /livez: everybody
-      GET /metrics: read:* admin:*
+      GET /metrics: read:* admin:* metrics:*
       GET /readyz: everybody
       GET /top-k: read:shop admin:shop read:* admin:*
       GET /v1/bookies: read:* admin:*
@@ -133,7 +133,14 @@ final class RestAuthorizerTest {
     String peer = file.add("peer", Grant.parse("", "peer"), null);
     tokens.put(ANONYMOUS, "");
     for (String role :
-        List.of("read:other", "read:shop", "write:shop", "admin:shop", "read:*", "admin:*")) {
+        List.of(
+            "read:other",
+            "read:shop",
+            "write:shop",
+            "admin:shop",
+            "read:*",
+            "admin:*",
+            "metrics:*")) {
       tokens.put(
           role, file.add(role.replace(':', '-').replace("*", "all"), Grant.parse("", role), null));
     }
