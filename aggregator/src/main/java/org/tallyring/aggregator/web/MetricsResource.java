@@ -92,9 +92,10 @@ record MetricsResource(ForwardedAdminService admin) {
       @Param("namespace") String namespace,
       @Param("metric") String metric,
       AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
+    Parameters parameters = new Parameters(context, List.of("discard_counts"));
     SwapMetricRequest request =
         SwapMetricRequest.newBuilder()
+            .setDiscardCounts(parameters.flag("discard_counts"))
             .setNamespace(namespace)
             .setMetric(
                 MetricFields.parseSwap(metric, RequestBody.of(body, DefinitionDocument.STRATEGY)))

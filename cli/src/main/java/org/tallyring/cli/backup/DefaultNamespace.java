@@ -139,7 +139,11 @@ final class DefaultNamespace {
           stub -> stub.createMetric(CreateMetricRequest.newBuilder().setMetric(metric).build()));
     } else if (!metric.equals(existing)) {
       SwapMetricRequest swap =
-          SwapMetricRequest.newBuilder().setMetric(withStrategy(metric)).build();
+          SwapMetricRequest.newBuilder()
+              .setMetric(withStrategy(metric))
+              .setResetParameters(true)
+              .setDiscardCounts(true)
+              .build();
       cluster.callAdmin(stub -> stub.swapMetric(swap));
       for (String label : metric.getLabelsList()) {
         cluster.callAdmin(

@@ -22,7 +22,7 @@ import org.tallyring.proto.v1.WhenFull;
  */
 public final class MetricFields {
 
-  /** The strategy and its parameters, which a swap replaces. */
+  /** The strategy and its parameters, which a swap changes. */
   public static final List<DefinitionField> STRATEGY =
       Stream.concat(
               Stream.of(

@@ -21,7 +21,7 @@ enum StrategyParameter {
       "horizon_millis",
       String.class,
       "the time that hits are retained, up to 1h. Required. For fixed_window: quota spans up to"
-          + " this length are exact. Default: none.",
+          + " this length are exact. Default: 0s, for none.",
       "up to 1h"),
   BASE(
       "morris",

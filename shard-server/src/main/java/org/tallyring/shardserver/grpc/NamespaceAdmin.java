@@ -131,9 +131,7 @@ final class NamespaceAdmin {
     returningDefinition(
         AdminServiceGrpc.getCreateMetricMethod(),
         request -> editor.addMetric(request.getNamespace(), request.getMetric()));
-    returningDefinition(
-        AdminServiceGrpc.getSwapMetricMethod(),
-        request -> editor.swapMetric(request.getNamespace(), request.getMetric()));
+    returningDefinition(AdminServiceGrpc.getSwapMetricMethod(), editor::swapMetric);
     returningDefinition(
         AdminServiceGrpc.getDeleteMetricMethod(),
         request ->

@@ -16,6 +16,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.ConflictException;
@@ -253,8 +254,9 @@ public final class NamespaceEditor {
   }
 
   /** Changes a metric's strategy; does nothing if it already has that strategy. */
-  public CompletableFuture<NamespaceDefinition> swapMetric(String name, MetricDefinition metric) {
-    String namespace = checkedOrDefault(name);
+  public CompletableFuture<NamespaceDefinition> swapMetric(SwapMetricRequest request) {
+    String namespace = checkedOrDefault(request.getNamespace());
+    MetricDefinition metric = request.getMetric();
     NameChecks.check("metric.name", metric.getName());
     MetricChecks.checkStrategy(metric);
     if (metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET) {
@@ -268,23 +270,33 @@ public final class NamespaceEditor {
           if (index < 0) {
             throw NamespaceDirectory.metricNotFound(stored, metric.getName());
           }
-          if (Strategy.of(stored.getMetrics(index)).equals(Strategy.of(metric))) {
+          MetricDefinition current = stored.getMetrics(index);
+          MetricDefinition wanted =
+              request.getResetParameters()
+                  ? metric
+                  : MetricSwaps.withStoredParameters(current, metric);
+          if (Strategy.of(current).equals(Strategy.of(wanted))) {
             return stored;
           }
-          MetricChecks.checkSwap(stored.getMetrics(index), metric);
-          // The option tells a later swap that exact buckets remain.
-          boolean resized = stored.getMetrics(index).hasHeavyHitters() && metric.hasHeavyHitters();
+          MetricChecks.checkSwap(current, wanted);
+          // With heavy hitters, when_full tells a later swap that exact buckets remain.
+          boolean keepsWhenFull =
+              Strategy.of(current).name().equals(Strategy.of(wanted).name())
+                  && (current.hasHeavyHitters() || !request.getResetParameters());
           MetricDefinition swapped =
-              AmountChecks.carryOver(stored.getMetrics(index), metric).toBuilder()
-                  .setSampled(stored.getMetrics(index).getSampled())
-                  .setWhenFullValue(resized ? stored.getMetrics(index).getWhenFullValue() : 0)
+              AmountChecks.carryOver(current, wanted).toBuilder()
+                  .setSampled(current.getSampled())
+                  .setWhenFullValue(keepsWhenFull ? current.getWhenFullValue() : 0)
                   .clearLabels()
-                  .addAllLabels(stored.getMetrics(index).getLabelsList())
+                  .addAllLabels(current.getLabelsList())
                   .build();
           NamespaceDefinition changed = stored.toBuilder().setMetrics(index, swapped).build();
           MetricChecks.check(changed.getMetricsList());
-          LabelChecks.checkSwap(stored.getMetrics(index), swapped);
+          LabelChecks.checkSwap(current, swapped);
           RuleChecks.check(changed);
+          if (!request.getDiscardCounts()) {
+            MetricSwaps.checkLossless(current, swapped);
+          }
           return changed;
         });
   }

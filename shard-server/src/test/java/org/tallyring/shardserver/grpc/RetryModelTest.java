@@ -323,7 +323,12 @@ final class RetryModelTest {
           tips.hasDistinct()
               ? tips.toBuilder().setFixedWindow(FixedWindow.getDefaultInstance()).build()
               : tips.toBuilder().setDistinct(Distinct.getDefaultInstance()).build();
-      admin.swapMetric(SwapMetricRequest.newBuilder().setNamespace(SHOP).setMetric(tips).build());
+      admin.swapMetric(
+          SwapMetricRequest.newBuilder()
+              .setNamespace(SHOP)
+              .setMetric(tips)
+              .setDiscardCounts(true)
+              .build());
     }
   }
 

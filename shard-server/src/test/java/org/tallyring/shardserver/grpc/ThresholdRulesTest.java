@@ -22,6 +22,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.namespace.MapStore;
@@ -231,7 +232,11 @@ class ThresholdRulesTest {
     MetricDefinition.Builder users = MetricDefinition.newBuilder().setName("clicks");
     users.getDistinctBuilder();
 
-    Throwable failure = failureOf(() -> editor.swapMetric("shop", users.build()));
+    Throwable failure =
+        failureOf(
+            () ->
+                editor.swapMetric(
+                    SwapMetricRequest.newBuilder().setNamespace("shop").setMetric(users).build()));
 
     assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_RULE);
     assertThat(shop()).isEqualTo(before);

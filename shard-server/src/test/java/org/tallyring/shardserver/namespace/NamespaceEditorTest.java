@@ -7,6 +7,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +18,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Webhook;
@@ -31,6 +33,15 @@ class NamespaceEditorTest {
 
   private static NamespaceDefinition.Builder shop() {
     return NamespaceDefinition.newBuilder().setName("shop");
+  }
+
+  private CompletableFuture<NamespaceDefinition> swap(MetricDefinition metric) {
+    return editor.swapMetric(
+        SwapMetricRequest.newBuilder()
+            .setNamespace("shop")
+            .setMetric(metric)
+            .setDiscardCounts(true)
+            .build());
   }
 
   @Test
@@ -103,10 +114,9 @@ class NamespaceEditorTest {
     metric.getFixedWindowBuilder().setHorizonMillis(HOUR);
     editor.create(shop().build()).join();
 
-    assertThat(editor.swapMetric("shop", metric.build()).join().getMetrics(0))
-        .isEqualTo(metric.build());
+    assertThat(swap(metric.build()).join().getMetrics(0)).isEqualTo(metric.build());
     metric.getFixedWindowBuilder().setBucketMillis(HOUR);
-    assertThatThrownBy(() -> editor.swapMetric("shop", metric.build()).join())
+    assertThatThrownBy(() -> swap(metric.build()).join())
         .hasMessageContaining("a bucket of at most 5m");
   }
 
@@ -163,11 +173,11 @@ class NamespaceEditorTest {
         .hasMessageContaining("metric views already exists with the labels country, device.");
     MetricDefinition.Builder finer = metric("views");
     finer.getFixedWindowBuilder().setBucketMillis(10_000);
-    assertThat(editor.swapMetric("shop", finer.build()).join().getMetrics(1).getLabelsList())
+    assertThat(swap(finer.build()).join().getMetrics(1).getLabelsList())
         .containsExactly("country", "device");
     MetricDefinition.Builder users = metric("views");
     users.getDistinctBuilder();
-    assertThatThrownBy(() -> editor.swapMetric("shop", users.build()).join())
+    assertThatThrownBy(() -> swap(users.build()).join())
         .hasMessageContaining(
             "views has labels and cannot be swapped from fixed_window to distinct");
     assertThatThrownBy(() -> editor.addMetric("shop", metric("device").build()).join())
@@ -182,7 +192,7 @@ class NamespaceEditorTest {
     editor.addMetric("shop", people.build()).join();
     MetricDefinition.Builder events = metric("people");
     events.getFixedWindowBuilder();
-    assertThatThrownBy(() -> editor.swapMetric("shop", events.build()).join())
+    assertThatThrownBy(() -> swap(events.build()).join())
         .hasMessageContaining("cannot be swapped from distinct to fixed_window");
   }
 
@@ -194,9 +204,9 @@ class NamespaceEditorTest {
     MetricDefinition.Builder sliding = metric("credit");
     sliding.getSlidingWindowBuilder().setHorizonMillis(HOUR);
 
-    assertThat(editor.swapMetric("shop", finer.build()).join().getMetrics(0))
+    assertThat(swap(finer.build()).join().getMetrics(0))
         .isEqualTo(finer.setScale(2).setMinimum(-500).build());
-    assertThatThrownBy(() -> editor.swapMetric("shop", sliding.build()).join())
+    assertThatThrownBy(() -> swap(sliding.build()).join())
         .hasMessageContaining(
             "strategy: sliding_window (expected: fixed_window, because credit has a minimum)");
     assertThatThrownBy(() -> editor.addMetric("shop", metric("credit").setScale(3).build()).join())
@@ -305,11 +315,11 @@ class NamespaceEditorTest {
     MetricDefinition.Builder wanted = MetricDefinition.newBuilder().setName(metric);
     wanted.getMorrisBuilder().setBase(1.02);
 
-    NamespaceDefinition swapped = editor.swapMetric("shop", wanted.build()).join();
+    NamespaceDefinition swapped = swap(wanted.build()).join();
 
     assertThat(swapped.getRevision()).isEqualTo(2);
     assertThat(swapped.getMetrics(0)).isEqualTo(wanted.build());
-    assertThat(editor.swapMetric("shop", wanted.build()).join()).isEqualTo(swapped);
+    assertThat(swap(wanted.build()).join()).isEqualTo(swapped);
     // Creating it again without a strategy does not swap it.
     MetricDefinition named = MetricDefinition.newBuilder().setName(metric).build();
     assertThat(editor.addMetric("shop", named).join()).isEqualTo(swapped);
@@ -365,8 +375,7 @@ class NamespaceEditorTest {
 
   @Test
   void rejectsASwapWithoutAStrategy() {
-    assertThatThrownBy(
-            () -> editor.swapMetric("shop", MetricDefinition.newBuilder().setName("m").build()))
+    assertThatThrownBy(() -> swap(MetricDefinition.newBuilder().setName("m").build()))
         .hasMessageContaining("strategy: none (expected: ")
         .extracting(Errors::reasonOf)
         .isEqualTo(ErrorReason.ERROR_REASON_BAD_STRATEGY);
@@ -398,10 +407,10 @@ class NamespaceEditorTest {
     editor.create(shop().build()).join();
     MetricDefinition.Builder clicks = MetricDefinition.newBuilder().setName("clicks");
     clicks.getFixedWindowBuilder().setBucketMillis(60_000);
-    assertThat(editor.swapMetric("shop", clicks.build()).join().getRevision()).isEqualTo(1);
+    assertThat(swap(clicks.build()).join().getRevision()).isEqualTo(1);
 
     clicks.getFixedWindowBuilder().setBucketMillis(10_000);
-    assertThat(editor.swapMetric("shop", clicks.build()).join().getRevision()).isEqualTo(2);
+    assertThat(swap(clicks.build()).join().getRevision()).isEqualTo(2);
   }
 
   private void assertBadStrategy(MetricDefinition.Builder metric, String message) {
@@ -410,8 +419,7 @@ class NamespaceEditorTest {
         .hasMessageContaining(message)
         .extracting(Errors::reasonOf)
         .isEqualTo(ErrorReason.ERROR_REASON_BAD_STRATEGY);
-    assertThatThrownBy(() -> editor.swapMetric("shop", metric.build()))
-        .hasMessageContaining(message);
+    assertThatThrownBy(() -> swap(metric.build())).hasMessageContaining(message);
     assertThat(store.stored).isEmpty();
   }
 

@@ -190,7 +190,15 @@ final class FineSpansIT {
     assertThat(top("pings", "1m", end).path("items").path(0).path("count").longValue())
         .isEqualTo(5);
 
-    tallyInNamespace("metric", "swap", "pings", "--strategy", "fixed_window", "--bucket", "10s");
+    tallyInNamespace(
+        "metric",
+        "swap",
+        "pings",
+        "--strategy",
+        "fixed_window",
+        "--bucket",
+        "10s",
+        "--discard-counts");
     AtomicLong millis = new AtomicLong(50_000);
     await()
         .until(

@@ -93,7 +93,8 @@ final class SpansIT {
         "--strategy",
         "fixed_window",
         "--bucket",
-        "10s");
+        "10s",
+        "--discard-counts");
     cluster.awaitDefinition(
         FINE,
         listed -> listed.getMetricsList().stream().anyMatch(MetricDefinition::hasFixedWindow));
