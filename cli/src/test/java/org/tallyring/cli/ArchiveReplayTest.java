@@ -317,10 +317,10 @@ final class ArchiveReplayTest {
     record("shop", 120, 140);
     shop.export("lake");
     deleteAndRestore();
-    shop.run("metric swap clicks --strategy heavy_hitters --namespace shop");
+    shop.run("metric swap clicks --strategy heavy_hitters --discard-counts --namespace shop");
 
     assertThat(shop.fail(RECOVER)).contains("does not support decrements", "Nothing was skipped");
-    shop.run("metric swap clicks --strategy fixed_window --namespace shop");
+    shop.run("metric swap clicks --strategy fixed_window --discard-counts --namespace shop");
     shop.run(RECOVER);
 
     assertThat(total("shop")).isEqualTo(135);

@@ -94,12 +94,19 @@ final class ArchivedShop implements AutoCloseable {
 
   /** Runs a command, in which {@code ~} is the directory. */
   Shell.Outcome attempt(String line) {
-    return new Shell()
-        .run(
-            Splitter.on(' ')
-                .splitToStream(line + " --server 127.0.0.1:" + shard.port())
-                .map(word -> word.replace("~", directory.toString()))
-                .toArray(String[]::new));
+    return new Shell().run(words(line));
+  }
+
+  /** As {@link #attempt}, on a terminal. */
+  Shell.Outcome reply(String reply, String line) {
+    return new Shell().runOnTerminal(reply, words(line));
+  }
+
+  private String[] words(String line) {
+    return Splitter.on(' ')
+        .splitToStream(line + " --server 127.0.0.1:" + shard.port())
+        .map(word -> word.replace("~", directory.toString()))
+        .toArray(String[]::new);
   }
 
   Shell.Outcome run(String line) {

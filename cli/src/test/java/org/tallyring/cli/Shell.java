@@ -45,6 +45,15 @@ final class Shell {
   }
 
   Outcome runWithInput(String input, String... arguments) {
+    return run(Terminal.NONE, input, arguments);
+  }
+
+  /** Runs a command whose standard error is a terminal, where the user types a reply. */
+  Outcome runOnTerminal(String reply, String... arguments) {
+    return run(new Terminal(/* out= */ false, /* err= */ true), reply, arguments);
+  }
+
+  private Outcome run(Terminal terminal, String input, String[] arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     Console console =
@@ -52,7 +61,7 @@ final class Shell {
             new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
             new PrintWriter(out),
             new PrintWriter(err),
-            Terminal.NONE);
+            terminal);
     String called = arguments.length == 0 ? "" : arguments[0];
     int exitCode = Tally.commandLine(console, RecordingRoles::new, called).execute(arguments);
     return new Outcome(exitCode, out.toString(), err.toString());

@@ -56,8 +56,8 @@ final class BackupIT {
           .isZero();
 
       // Restores the partial snapshot in place, then the complete one.
-      assertThat(tally.run("snapshot", "restore", "during").exitCode()).isZero();
-      assertThat(tally.run("snapshot", "restore", "whole").exitCode()).isZero();
+      assertThat(tally.run("snapshot", "restore", "during", "--replace").exitCode()).isZero();
+      assertThat(tally.run("snapshot", "restore", "whole", "--replace").exitCode()).isZero();
       new TruthChecks(tally, cluster.api(), processes.directory())
           .assertEveryCount(SET, SET.namespace(), 1);
 

@@ -169,7 +169,8 @@ final class SourcesIT extends TopicCases {
             readers.add(group);
           }
           case SECOND_READER -> readers.add(group);
-          case SNAPSHOT_RESTORED -> snapshot("restore", "yesterday", "--namespace", "topic");
+          case SNAPSHOT_RESTORED ->
+              snapshot("restore", "yesterday", "--replace", "--namespace", "topic");
         }
       }
       producer.flush();
@@ -203,7 +204,7 @@ final class SourcesIT extends TopicCases {
       Map<String, Long> soFar = Map.copyOf(written);
       assertCounts("log", "get", soFar);
     }
-    snapshot("restore", "first-lines", "--namespace", "log");
+    snapshot("restore", "first-lines", "--replace", "--namespace", "log");
     write(log, written, 4);
     assertCounts("log", "get", Map.copyOf(written));
     assertThat(reader.terminate()).isZero();

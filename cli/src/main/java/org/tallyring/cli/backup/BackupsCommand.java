@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -209,6 +210,7 @@ public final class BackupsCommand {
           "Deletes all but the newest incremental backups of each cluster, and the blocks that those do not need. Prints the deleted backups.",
       footer = {"", "Examples:", "  tally backups prune /backups/tallyring --keep 14"})
   private static final class Prune extends Subcommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
 
     @Option(
         names = "--keep",
@@ -236,6 +238,12 @@ public final class BackupsCommand {
       }
       // First, so that a mistyped location gets no lock file.
       new BackupRepository(store).require(null);
+      String loss =
+          "Deleting all but the newest %d backups of %s in %s."
+              .formatted(keep, cluster == null ? "each cluster" : "cluster " + cluster, location);
+      if (!confirmation.allows(console, () -> loss)) {
+        return ExitCode.DONE;
+      }
       store.lock();
       Listing listing = new Listing("deleted", "backup");
       prune(new BackupRepository(store), keep, cluster, location, console)

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -80,6 +81,8 @@ public final class RestoreCommand extends AdminCommand {
       description = "Replace existing namespaces. Their current counts and definitions are lost.")
   private boolean replace;
 
+  @Mixin private Confirmation confirmation = new Confirmation();
+
   public RestoreCommand(Console console) {
     super(console);
   }
@@ -137,7 +140,10 @@ public final class RestoreCommand extends AdminCommand {
     Map<String, NamespaceDefinition> existing =
         NamespacePages.all(request -> callAdmin(stub -> stub.listNamespaces(request))).stream()
             .collect(Collectors.toMap(NamespaceDefinition::getName, Function.identity()));
-    checkConflicts(saved, existing);
+    String loss = checkConflicts(saved, existing);
+    if (!confirmation.allows(console, () -> loss)) {
+      return;
+    }
     long[] keys = new long[saved.size()];
     SnapshotClient snapshots = new SnapshotClient(console, connection());
     forEach(
@@ -194,7 +200,8 @@ public final class RestoreCommand extends AdminCommand {
         failure);
   }
 
-  private void checkConflicts(
+  /** Describes what --replace overwrites; null for nothing. */
+  private @Nullable String checkConflicts(
       List<SavedNamespace> saved, Map<String, NamespaceDefinition> existing) {
     List<String> conflicts = new ArrayList<>();
     for (SavedNamespace each : saved) {
@@ -217,6 +224,9 @@ public final class RestoreCommand extends AdminCommand {
                   .formatted(SavedNamespace.abbreviate(conflicts))
               + " them, or select others with --namespace");
     }
+    return conflicts.isEmpty()
+        ? null
+        : "The restore replaces these namespaces: " + SavedNamespace.abbreviate(conflicts) + ".";
   }
 
   /** Returns the number of keys. */

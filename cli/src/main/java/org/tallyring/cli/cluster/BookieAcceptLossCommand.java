@@ -1,6 +1,7 @@
 package org.tallyring.cli.cluster;
 
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class BookieAcceptLossCommand extends AdminCommand {
 
+  @Mixin private Confirmation confirmation = new Confirmation();
   @Mixin private OutputOption output = new OutputOption();
 
   @Parameters(paramLabel = "BOOKIE", description = "The running bookie that reports the problem.")
@@ -37,6 +39,10 @@ public final class BookieAcceptLossCommand extends AdminCommand {
 
   @Override
   public void run() {
+    if (!confirmation.allows(
+        console, () -> "Giving up the increments that only " + bookie + " had, and has lost.")) {
+      return;
+    }
     AcceptBookieLossRequest request =
         AcceptBookieLossRequest.newBuilder().setBookieId(bookie).build();
     String problem = callAdmin(stub -> stub.acceptBookieLoss(request)).getProblem();

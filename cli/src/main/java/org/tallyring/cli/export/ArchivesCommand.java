@@ -3,6 +3,7 @@ package org.tallyring.cli.export;
 import java.time.Instant;
 import java.util.List;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
@@ -77,6 +78,7 @@ public final class ArchivesCommand {
       },
       footer = {"", "Examples:", "  tally archives release 0b7c5e0e-6a53-4c0b-9d3e-2f1f6f1c8a41"})
   private static final class Release extends AdminCommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "ID", description = "The archive, from `tally archives list`.")
     private String archive = "";
@@ -90,6 +92,10 @@ public final class ArchivesCommand {
       if (holds(this).stream().noneMatch(hold -> hold.getArchive().equals(archive))) {
         throw CliException.failed(
             "archive " + archive + " holds no journal. See `tally archives list`");
+      }
+      if (!confirmation.allows(
+          console, () -> "Releasing the events that archive " + archive + " has not exported.")) {
+        return;
       }
       int ranges = connection().topology().getRangeCount();
       for (int range = 0; range < ranges; range++) {

@@ -1,10 +1,13 @@
 package org.tallyring.cli.namespace;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
@@ -18,6 +21,7 @@ import org.tallyring.proto.v1.SwapMetricRequest;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -81,17 +85,27 @@ public final class MetricCommand {
       name = "swap",
       description = {
         "Changes the strategy of a metric while the cluster runs.",
-        "Convertible counts are retained. For the rest, responses report since when"
-            + " the metric has counted."
+        "If the strategy stays the same, the parameters that you omit keep their values."
       },
-      footer = {"", "Examples:", "  tally metric swap clicks --strategy morris --base 1.02"})
+      footer = {
+        "",
+        "Examples:",
+        "  tally metric swap clicks --strategy morris --base 1.02",
+        "  tally metric swap clicks --strategy distinct --discard-counts"
+      })
   private static final class Swap extends AdminCommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(MetricFields.STRATEGY);
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
+
+    @Option(
+        names = "--discard-counts",
+        description = "Allow a swap that cannot convert all counts. Without it, such a swap fails.")
+    private boolean discardCounts;
 
     Swap(Console console) {
       super(console);
@@ -103,9 +117,23 @@ public final class MetricCommand {
           SwapMetricRequest.newBuilder()
               .setNamespace(namespace.name())
               .setMetric(MetricFields.parseSwap(NameArguments.checked("name", name), fields))
+              .setDiscardCounts(discardCounts)
               .build();
+      if (!confirmation.allows(console, this::loss)) {
+        return;
+      }
       NamespaceCommand.print(
           console, output, List.of(callAdmin(stub -> stub.swapMetric(request)).getNamespace()));
+    }
+
+    private @Nullable String loss() {
+      if (discardCounts) {
+        return StoredCounts.read(this, namespace.name(), name).describe()
+            + " The swap discards the counts that it cannot convert.";
+      }
+      return confirmation.isDryRun()
+          ? "Without --discard-counts, the swap fails unless it can convert all counts."
+          : null;
     }
   }
 
@@ -159,7 +187,7 @@ public final class MetricCommand {
     }
   }
 
-  static GetMetricStatsResponse stats(AdminCommand command, String namespace) {
+  private static GetMetricStatsResponse stats(AdminCommand command, String namespace) {
     GetMetricStatsRequest request =
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build();
     return command.callAdmin(stub -> stub.getMetricStats(request));

@@ -6,10 +6,10 @@ import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.cli.output.Console;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.DeleteMetricRequest;
-import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -70,11 +70,8 @@ final class MetricEdits {
     @Override
     public void run() {
       NameArguments.checked("name", metric);
-      if (confirmation.isDryRun()) {
-        console.note("dry run. " + loss());
-      }
-      confirmation.require(console, this::loss);
-      NamespaceCommand.print(console, output, List.of(delete(confirmation.isDryRun())));
+      boolean dryRun = !confirmation.allows(console, this::loss);
+      NamespaceCommand.print(console, output, List.of(delete(dryRun)));
     }
 
     private NamespaceDefinition delete(boolean dryRun) {
@@ -89,13 +86,7 @@ final class MetricEdits {
 
     /** Describes what the deletion would remove. Its dry run fails wherever the deletion would. */
     private String loss() {
-      String name = delete(true).getName();
-      long increments =
-          MetricCommand.stats(this, name).getMetricsList().stream()
-              .filter(stats -> stats.getMetric().getName().equals(metric))
-              .mapToLong(MetricStats::getHits)
-              .sum();
-      return "Metric " + metric + " of " + name + " has " + increments + " increments.";
+      return StoredCounts.read(this, delete(true).getName(), metric).describe();
     }
   }
 }

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
@@ -278,12 +278,7 @@ public final class NamespaceCommand {
 
     private NamespaceDefinition update(UpdateNamespaceRequest.Builder update) {
       UpdateNamespaceRequest dryRun = update.clone().setDryRun(true).build();
-      if (confirmation.isDryRun()) {
-        console.note(
-            "dry run. " + Objects.requireNonNullElse(loss(dryRun), "The change deletes nothing."));
-      }
-      confirmation.require(console, () -> loss(dryRun));
-      update.setDryRun(confirmation.isDryRun());
+      update.setDryRun(!confirmation.allows(console, () -> loss(dryRun)));
       return callAdmin(stub -> stub.updateNamespace(update.build())).getNamespace();
     }
 
@@ -344,6 +339,7 @@ public final class NamespaceCommand {
       description = "Deletes a namespace and all its counts, immediately and permanently.",
       footer = {"", "Examples:", "  tally namespace delete shop"})
   private static final class Delete extends AdminCommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The namespace name.")
     private String name = "";
@@ -359,8 +355,10 @@ public final class NamespaceCommand {
       if (name.equals(Namespaces.DEFAULT)) {
         throw CliException.usage("name", name, "a namespace other than default");
       }
-      callAdmin(stub -> stub.deleteNamespace(request));
-      printDeleted(name);
+      if (confirmation.allows(console, () -> StoredCounts.read(this, name, null).describe())) {
+        callAdmin(stub -> stub.deleteNamespace(request));
+        printDeleted(name);
+      }
     }
   }
 }

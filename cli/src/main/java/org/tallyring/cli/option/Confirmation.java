@@ -6,13 +6,17 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 
-/** The options of a destructive command. */
+/**
+ * The options and the prompt of every command that destroys counts or copies of them. The rule is
+ * in docs/guides/corrections.md.
+ */
 public final class Confirmation {
 
   @Option(names = "--dry-run", description = "Show the effect and change nothing.")
@@ -46,6 +50,20 @@ public final class Confirmation {
     if (!List.of("y", "yes").contains(reply(console))) {
       throw CliException.failed("nothing was changed. Use --yes to skip the prompt");
     }
+  }
+
+  /**
+   * Prompts like {@link #require}, and in a dry run prints the loss instead.
+   *
+   * @return false in a dry run
+   */
+  public boolean allows(Console console, Supplier<@Nullable String> loss) {
+    if (dryRun) {
+      console.note(
+          "dry run. " + Objects.requireNonNullElse(loss.get(), "The change deletes nothing."));
+    }
+    require(console, loss);
+    return !dryRun;
   }
 
   private static String reply(Console console) {

@@ -10,12 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.SnapshotReference;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.topology.name.NameRules;
@@ -160,17 +163,18 @@ public final class SnapshotCommand {
       description = {
         "Restores a namespace from a snapshot, atomically, while other namespaces are served.",
         "A missing namespace is created. An existing one must have the same metrics,"
-            + " and loses what it has counted since the snapshot. If the command is"
+            + " and needs --replace if it has counts. If the command is"
             + " interrupted, run it again.",
         "Write ./monday for a file whose name is also a valid snapshot name."
       },
       footer = {
         "",
         "Examples:",
-        "  tally snapshot restore monday",
+        "  tally snapshot restore monday --replace",
         "  tally snapshot restore monday.tally --namespace shop-on-monday"
       })
   private static final class Restore extends AdminCommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(
@@ -184,6 +188,11 @@ public final class SnapshotCommand {
         description = "The namespace to restore into. Default: the snapshot's own.")
     private @Nullable String namespace;
 
+    @Option(
+        names = "--replace",
+        description = "Restore into a namespace that has counts. Its current counts are lost.")
+    private boolean replace;
+
     Restore(Console console) {
       super(console);
     }
@@ -193,10 +202,15 @@ public final class SnapshotCommand {
       String into = namespace == null ? "" : NameArguments.checked("--namespace", namespace);
       SnapshotClient snapshots = new SnapshotClient(console, connection());
       if (NameRules.violation("name", SnapshotReference.parse(source).name()) == null) {
-        print(snapshots.restore(source, into));
+        if (mayRestoreInto(into.isEmpty() ? originOf(snapshots) : into)) {
+          print(snapshots.restore(source, into));
+        }
         return;
       }
       SnapshotFile file = SnapshotClient.check(file());
+      if (!mayRestoreInto(into.isEmpty() ? file.header().getNamespace().getName() : into)) {
+        return;
+      }
       String name = snapshots.upload(file);
       print(snapshots.restore(name, into));
       if (file.header().getNamespace().getWebhooksCount() > 0) {
@@ -204,6 +218,40 @@ public final class SnapshotCommand {
             "the snapshot has webhooks. Under another name they are omitted, and in another cluster they get new secrets. Check `tally webhook list`; `tally webhook set` prints a secret");
       }
       snapshots.delete(name);
+    }
+
+    /** Returns null for an unknown or ambiguous name, which the cluster rejects. */
+    private @Nullable String originOf(SnapshotClient snapshots) {
+      SnapshotReference reference = SnapshotReference.parse(source);
+      List<String> origins =
+          snapshots.list().stream()
+              .filter(snapshot -> snapshot.getName().equals(reference.name()))
+              .map(SnapshotInfo::getNamespace)
+              .toList();
+      return origins.size() == 1 ? origins.get(0) : reference.namespace();
+    }
+
+    private boolean mayRestoreInto(@Nullable String target) {
+      String conflict = replace ? null : lossIn(target);
+      if (conflict != null) {
+        throw CliException.failed(
+            "nothing was restored. "
+                + conflict
+                + " Add --replace to accept that, or restore under a new name with --namespace");
+      }
+      return confirmation.allows(console, () -> lossIn(target));
+    }
+
+    private @Nullable String lossIn(@Nullable String target) {
+      if (target == null) {
+        return null;
+      }
+      ListNamespacesRequest request = ListNamespacesRequest.newBuilder().addNames(target).build();
+      if (callAdmin(stub -> stub.listNamespaces(request)).getNamespacesCount() == 0) {
+        return null;
+      }
+      StoredCounts counts = StoredCounts.read(this, target, null);
+      return counts.isEmpty() ? null : counts.describe() + " The restore replaces them.";
     }
 
     private Path file() {
@@ -227,6 +275,7 @@ public final class SnapshotCommand {
           "Deletes a named snapshot. Namespaces that were restored from it are not affected.",
       footer = {"", "Examples:", "  tally snapshot delete monday"})
   private static final class Delete extends AdminCommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
@@ -237,8 +286,11 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      new SnapshotClient(console, connection()).delete(reference(name));
-      printDeleted(name);
+      String checked = reference(name);
+      if (confirmation.allows(console, () -> "Deleting the snapshot " + checked + ".")) {
+        new SnapshotClient(console, connection()).delete(checked);
+        printDeleted(name);
+      }
     }
   }
 }

@@ -140,7 +140,7 @@ final class ArchivedEventsIT {
   void aReplayTakesTheNegativeDeltasFromBeforeASwap() {
     export();
     shop.record("{'key':'a','metric':'cart','delta':7}{'key':'a','metric':'cart','delta':-2}");
-    shop.run("metric swap cart --strategy heavy_hitters");
+    shop.run("metric swap cart --strategy heavy_hitters --discard-counts");
     exportAndReplay();
 
     assertThat(cluster.api().counts(copy.name(), "cart", List.of("a")).values())
@@ -189,7 +189,7 @@ final class ArchivedEventsIT {
     assertThat(ArchiveSql.rows(archive, "SELECT key FROM events")).containsExactly("a");
 
     shop.run("snapshot create " + shop.name());
-    shop.run("snapshot restore " + shop.name());
+    shop.run("snapshot restore --replace " + shop.name());
     shop.record("{'key':'b','metric':'views'}");
     Tally.Outcome replay = exportAndReplay();
     assertThat(replay.stderr())
