@@ -44,7 +44,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  tally restore s3://backups/tallyring --backup 2026-11-24T030000Z",
-      "  tally restore /backups/monday --namespace shop --replace"
+      "  tally restore /backups/monday --namespace shop --replace",
+      "  tally restore /backups/monday --server staging:7070 --without-webhooks"
     })
 public final class RestoreCommand extends AdminCommand {
 
@@ -60,7 +61,8 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--backup",
       paramLabel = "ID",
-      description = "The incremental backup, from `tally backups list`. Default: the newest.")
+      description =
+          "The incremental backup, from `tally backups list`. Required if the location has backups of several clusters. Default: the newest.")
   private @Nullable String backup;
 
   @Option(
@@ -77,6 +79,12 @@ public final class RestoreCommand extends AdminCommand {
   private @Nullable String startAt;
 
   @Option(
+      names = "--without-webhooks",
+      description =
+          "Omit the webhooks, so that a copy sends no alerts to the original's receivers.")
+  private boolean withoutWebhooks;
+
+  @Option(
       names = "--replace",
       description = "Replace existing namespaces. Their current counts and definitions are lost.")
   private boolean replace;
@@ -89,39 +97,42 @@ public final class RestoreCommand extends AdminCommand {
 
   @Override
   public void run() {
+    String source = from + (withoutWebhooks ? " --without-webhooks" : "");
     try (ObjectStore store = endpoint.store("DIR", from, console).get()) {
       if (store.isLocal() && backup == null && !BackupRepository.existsIn(Path.of(from))) {
-        restore(new BackupDirectory(Path.of(from)).verify(selected), from);
+        restore(new BackupDirectory(Path.of(from)).verify(selected, withoutWebhooks), source);
         return;
       }
       BackupRepository repository = new BackupRepository(store);
       List<String> ids = repository.require(backup);
       String id = ids.get(ids.size() - 1);
       if (backup == null) {
-        warnOfSeveralClusters(repository);
+        requireOneCluster(repository);
       }
       console.note("checking backup " + id);
+      StoredBackup stored = new StoredBackup(repository.blocks(), repository.read(id));
       restore(
-          new StoredBackup(repository.blocks(), repository.read(id)).verify(selected, console),
-          from + endpoint.arguments() + " --backup " + id);
+          (withoutWebhooks ? stored.withoutWebhooks() : stored).verify(selected, console),
+          source + endpoint.arguments() + " --backup " + id);
     } catch (IOException e) {
       throw BackupRepository.failure("restore from", from, e);
     }
   }
 
   /** After a disaster, the newest backup may be that of the empty replacement. */
-  private void warnOfSeveralClusters(BackupRepository repository) throws IOException {
+  private void requireOneCluster(BackupRepository repository) throws IOException {
     Map<String, List<String>> clusters = repository.idsByCluster(console::note);
     if (clusters.size() > 1) {
-      console.note(
-          "%s has backups of %d clusters. Using the newest of all; select another with --backup:"
-              .formatted(from, clusters.size()));
+      List<String> newest = new ArrayList<>();
       for (Map.Entry<String, List<String>> cluster : clusters.entrySet()) {
         String id = Collections.max(cluster.getValue());
-        console.note(
-            "  %s (cluster %s, %d keys)"
+        newest.add(
+            "%s (cluster %s, %d keys)"
                 .formatted(id, cluster.getKey(), BackupRepository.keysOf(repository.read(id))));
       }
+      throw CliException.usage(
+          "%s has backups of %d clusters, so select one with --backup. The newest of each are %s"
+              .formatted(from, clusters.size(), String.join(", ", newest)));
     }
   }
 
