@@ -1,7 +1,5 @@
 package org.tallyring.systemtests.sharedcluster;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -9,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -106,7 +106,8 @@ final class ChangeEventsIT {
     String namespace = create();
     cluster.tally().succeed("record b --metric rest --namespace " + namespace);
 
-    Matcher advice = Pattern.compile("first_snapshot=\\w+").matcher(post(first, namespace, "key=sku"));
+    Matcher advice =
+        Pattern.compile("first_snapshot=\\w+").matcher(post(first, namespace, "key=sku"));
     assertThat(advice.find()).isTrue();
     post(first, namespace, "key=sku&" + advice.group());
     assertThat(post(second, namespace, "key=sku&" + advice.group())).contains("a second snapshot");

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.web.ingest;
 
-import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Longs;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -27,6 +26,7 @@ import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
+import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.RequestCharges;
 import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.web.http.Parameters;

@@ -26,7 +26,6 @@ import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.MappingOptions;
 import org.tallyring.mapping.MetricNames;
-import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.RowParser;
 import org.tallyring.mapping.TextNormalizer;
 import org.tallyring.mapping.time.TimeFormat;

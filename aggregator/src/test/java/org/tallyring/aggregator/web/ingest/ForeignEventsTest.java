@@ -50,7 +50,8 @@ class ForeignEventsTest {
     ServiceRequestContext context = ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, path));
     Parameters parameters = new Parameters(context, ForeignEvents.PARAMETERS);
     ForeignEvents mapping =
-        new ForeignEvents(parameters, new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null));
+        new ForeignEvents(
+            parameters, new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null));
     EventsBody parsed =
         EventsBody.of(
             AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)), new RequestMemory());
