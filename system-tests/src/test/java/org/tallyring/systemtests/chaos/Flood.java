@@ -50,6 +50,7 @@ final class Flood {
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger shed = new AtomicInteger();
   private int steps;
+  private int shedAtLastStep;
 
   Flood(ClusterApi server, long seed) {
     this.server = server;
@@ -77,8 +78,10 @@ final class Flood {
   }
 
   private boolean sendMore() {
-    // The rate stops growing once the server sheds.
-    steps += shed.get() == 0 ? 1 : 0;
+    // The rate grows whenever the server keeps up, because a server that warms up stops shedding.
+    int shedSoFar = shed.get();
+    steps += shedSoFar == shedAtLastStep ? 1 : 0;
+    shedAtLastStep = shedSoFar;
     for (int i = 0; i < steps; i++) {
       RecordRequest.Builder request =
           RecordRequest.newBuilder()
