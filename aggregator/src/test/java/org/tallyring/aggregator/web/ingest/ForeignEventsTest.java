@@ -3,7 +3,6 @@ package org.tallyring.aggregator.web.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.collect.Iterables;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
@@ -181,8 +180,7 @@ class ForeignEventsTest {
     String query = "?metric=m&changes=debezium";
     String row = "{\"op\":\"r\",\"source\":{\"lsn\":%d},\"after\":{\"key\":\"a\"}}";
 
-    String advice =
-        Iterables.getOnlyElement(sent(query, row.formatted(1)).malformed().values()).getMessage();
+    String advice = String.valueOf(sent(query, row.formatted(1)).malformed().get(0));
     String named = query + "&" + advice.substring(advice.indexOf("first_snapshot="));
 
     assertThat(increments(sent(named, row.formatted(1)))).hasSize(1);
