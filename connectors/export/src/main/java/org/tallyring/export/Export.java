@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -52,6 +51,9 @@ final class Export {
 
   /** Covers event times ahead of the clock, and the time that it takes to read a window. */
   private static final Duration EXPIRY_MARGIN = Duration.ofMinutes(30);
+
+  private static final String EXPIRED_KEYS =
+      "may lack keys that the key TTL has deleted. Exclude it with --start. For later windows, export shorter ones more often, or remove the TTL";
 
   private final ExportedRankings rankings;
   private final ExportTarget target;
@@ -97,6 +99,14 @@ final class Export {
     long total = allSeries.stream().mapToLong(series -> series.missing().size()).sum();
     long done = 0;
     for (ExportedSeries series : allSeries) {
+      // Otherwise the retry of an incomplete export would succeed.
+      stored(series)
+          .forEach(
+              (window, revision) -> {
+                if (revision == ExportTarget.FROZEN_INCOMPLETE && scope.contains(window)) {
+                  listener.incomplete(window, EXPIRED_KEYS);
+                }
+              });
       for (ExportedSeries.MissingWindow missingWindow : series.missing()) {
         if (stopped.getAsBoolean()) {
           return allSeries;
@@ -105,16 +115,17 @@ final class Export {
         listener.progress(++done, total);
       }
       series.missing().clear();
-      target
-          .revisions()
-          .subMap(series.last().at(Long.MIN_VALUE), true, series.last(), true)
-          .entrySet()
-          .stream()
-          .filter(stored -> stored.getValue() == ExportTarget.FROZEN)
-          .max(Map.Entry.comparingByKey())
-          .ifPresent(stored -> listener.frozen(stored.getKey()));
+      List<MetricWindow> frozen =
+          stored(series).keySet().stream().filter(this::isFrozen).toList();
+      if (!frozen.isEmpty()) {
+        listener.frozen(frozen.get(frozen.size() - 1));
+      }
     }
     return allSeries;
+  }
+
+  private Map<MetricWindow, Long> stored(ExportedSeries series) {
+    return target.revisions().subMap(series.last().at(Long.MIN_VALUE), true, series.last(), true);
   }
 
   /**
@@ -274,7 +285,7 @@ final class Export {
   }
 
   private boolean isFrozen(MetricWindow window) {
-    return Objects.equals(target.revisions().get(window), ExportTarget.FROZEN);
+    return ExportTarget.isFrozen(target.revisions().getOrDefault(window, 0L));
   }
 
   /**
@@ -329,7 +340,10 @@ final class Export {
       page = firstPage(window);
     }
     long revision = page.label().getRevision();
-    if (isFrozen(window) || (mayLackExpiredKeys(window, page.label()) && target.has(window))) {
+    if (isFrozen(window)) {
+      return;
+    }
+    if (mayLackExpiredKeys(window, page.label()) && target.has(window)) {
       target.mark(window, ExportTarget.FROZEN);
       return;
     }
@@ -367,10 +381,8 @@ final class Export {
       target.mark(window, ExportTarget.OUTDATED);
     }
     if (mayLackExpiredKeys(window, label)) {
-      listener.incomplete(
-          window,
-          "may lack keys that the key TTL has deleted. Export shorter windows more often, or remove the TTL");
-      target.mark(window, ExportTarget.FROZEN);
+      listener.incomplete(window, EXPIRED_KEYS);
+      target.mark(window, ExportTarget.FROZEN_INCOMPLETE);
     }
   }
 

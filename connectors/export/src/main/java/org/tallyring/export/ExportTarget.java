@@ -15,9 +15,16 @@ public interface ExportTarget extends AutoCloseable {
 
   /**
    * A sentinel revision for a stored window that is never rewritten, because the cluster may have
-   * lost keys of it to a key TTL. It outlasts that TTL, a restore and a change of options.
+   * lost keys of it to a key TTL. It outlasts that TTL and a restore.
    */
   long FROZEN = Long.MAX_VALUE;
+
+  /** As {@link #FROZEN}, for a window that may have lost keys before it was first written. */
+  long FROZEN_INCOMPLETE = FROZEN - 1;
+
+  static boolean isFrozen(long revision) {
+    return revision >= FROZEN_INCOMPLETE;
+  }
 
   /** The stored revision of each window. */
   NavigableMap<MetricWindow, Long> revisions();

@@ -89,7 +89,7 @@ final class Manifest {
             (name, revision) ->
                 manifest.revisions.put(
                     MetricWindow.named(name, calendar),
-                    same || revision == ExportTarget.FROZEN ? revision : ExportTarget.OUTDATED));
+                    subject.revisionOf(revision, same, stored.subject().rows(), store.describe(""))));
     return manifest;
   }
 

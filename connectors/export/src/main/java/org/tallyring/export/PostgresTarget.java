@@ -237,9 +237,7 @@ public final class PostgresTarget implements ExportTarget {
           long start = windows.getObject(3, OffsetDateTime.class).toInstant().toEpochMilli();
           revisions.put(
               new MetricWindow(windows.getString(1), level, start, calendar),
-              windows.getBoolean(5) || windows.getLong(4) == FROZEN
-                  ? windows.getLong(4)
-                  : OUTDATED);
+              subject.revisionOf(windows.getLong(4), windows.getBoolean(5), windows.getString(6), address));
         }
       }
     }

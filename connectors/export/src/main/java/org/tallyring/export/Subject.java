@@ -57,6 +57,24 @@ record Subject(String namespace, long namespaceUid, String rows) {
     }
   }
 
+  /**
+   * Returns the revision with which a stored window counts for this subject.
+   *
+   * @param isSame whether the window was written for this subject
+   * @throws ConnectorException if the window has other options, and cannot be rewritten
+   */
+  long revisionOf(long stored, boolean isSame, String storedRows, Object target) {
+    if (!ExportTarget.isFrozen(stored)) {
+      return isSame ? stored : ExportTarget.OUTDATED;
+    }
+    if (!storedRows.equals(rows)) {
+      throw ConnectorException.failed(
+          "--to: %s has windows that are older than a key TTL and cannot be rewritten; keep their options (%s), or export to a new target"
+              .formatted(target, storedRows));
+    }
+    return stored;
+  }
+
   /** Whether the rows have label columns. */
   boolean hasLabels() {
     return labels(rows).startsWith("with --by ");

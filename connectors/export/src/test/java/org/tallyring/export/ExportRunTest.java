@@ -330,7 +330,7 @@ final class ExportRunTest {
   }
 
   @Test
-  void aFrozenWindowOutlastsTheTtlARestoreAndOtherOptions() throws IOException {
+  void aFrozenWindowOutlastsTheTtlAndARestoreAndRejectsOtherOptions() throws IOException {
     rankings.count(30, 0, Map.of("a", 5L));
     export(Scope.ALL);
     rankings.setKeyTtl(Duration.ofHours(1_005));
@@ -339,9 +339,9 @@ final class ExportRunTest {
     rankings.count(30, 1, Map.of());
     rankings.setKeyTtl(null);
     export(Scope.ALL);
-    export(3);
+    assertThatThrownBy(() -> export(3)).hasMessageContaining("cannot be rewritten");
     rankings.replaceNamespace();
-    export(3);
+    export(Scope.ALL);
 
     assertThat(files()).isEqualTo(Map.of("2023-11-13T16.jsonl", List.of("a=5")));
   }
@@ -366,12 +366,15 @@ final class ExportRunTest {
     rankings.count(30, 1, Map.of("a", 5L));
     rankings.count(31, 1, Map.of());
 
-    export(Scope.ALL);
+    for (int run = 0; run < 2; run++) {
+      notifications.clear();
+      export(Scope.ALL);
 
-    assertThat(notifications)
-        .filteredOn(each -> each.startsWith("incomplete"))
-        .containsExactly(
-            "incomplete clicks/hour/2023-11-13T15", "incomplete clicks/hour/2023-11-13T16");
+      assertThat(notifications)
+          .filteredOn(each -> each.startsWith("incomplete"))
+          .containsExactly(
+              "incomplete clicks/hour/2023-11-13T15", "incomplete clicks/hour/2023-11-13T16");
+    }
   }
 
   @Test

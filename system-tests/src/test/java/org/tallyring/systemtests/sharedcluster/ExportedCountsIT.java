@@ -288,7 +288,7 @@ final class ExportedCountsIT {
   @Test
   void theGuidesCopiesKeepTheCounts() throws IOException {
     create(
-        "site",
+        "wiki",
         """
         `metrics`:[`views`, {`name`:`visitors`,`strategy`:`distinct`}, {`name`:`best`,`strategy`:`max`}]
         """);
@@ -298,13 +298,13 @@ final class ExportedCountsIT {
             (days, count) -> {
               Instant time = Instant.now().minus(Duration.ofDays(days));
               record(
-                  "site",
+                  "wiki",
                   event("views", "=a", count, time)
                       + json("{`key`:`a`,`metric`:`visitors`,`user`:`ann`,`time`:`%s`}\n", time));
             });
     // This metric has no counts before or after its exported hours.
     record(
-        "site",
+        "wiki",
         json(value, "best", 70, Instant.now().minus(Duration.ofDays(2)))
             + json(value, "best", 90, Instant.now().minus(Duration.ofDays(1))));
 
@@ -313,11 +313,11 @@ final class ExportedCountsIT {
     Scenes.of("guides/export.md")
         .run(processes, Map.of("TALLY_SERVER", cluster.address(), "PATH", path));
 
-    for (String copy : List.of("site-copy", "site-ny")) {
+    for (String copy : List.of("wiki-copy", "wiki-ny")) {
       assertThat(ranking(copy, "--metric views")).containsExactly("1\t=a\t1239");
       assertThat(ranking(copy, "--metric views --last 5d")).containsExactly("1\t=a\t34");
       assertThat(ranking(copy, "--metric best")).containsExactly("1\ta\t90");
     }
-    assertThat(ranking("site-copy", "--metric visitors")).containsExactly("1\ta\t1");
+    assertThat(ranking("wiki-copy", "--metric visitors")).containsExactly("1\ta\t1");
   }
 }
