@@ -176,15 +176,18 @@ final class ChangeEvents implements JsonEvents {
   private @Nullable String violation(Map<String, String> state, boolean selectsSnapshots) {
     // Only the snapshot that a table starts with has rows that no other event adds.
     String snapshot = event.is("r") ? event.position() : "";
-    String first =
-        firstSnapshot.equals(ANY_SNAPSHOT)
-            ? state.computeIfAbsent(event.table(), table -> snapshot)
-            : firstSnapshot;
+    String first = firstSnapshot;
+    if (first.equals(ANY_SNAPSHOT)) {
+      first = state.computeIfAbsent(event.table(), table -> snapshot);
+    } else if (first.isEmpty() && event.hasPosition() && state.containsValue(snapshot)) {
+      // An earlier request began it. Without a position, all snapshots look the same.
+      first = snapshot;
+    }
     boolean isIncremental = event.source("snapshot").equals("incremental");
     if (event.is("r") && (isIncremental || !first.equals(snapshot)) && !selectsSnapshots) {
       if (firstSnapshot.isEmpty() && !isIncremental) {
-        return "op: a row of a snapshot, which an earlier request may have counted."
-            + " To skip it, add --where op!=r. If the metric has no rows of this table yet, add first_snapshot="
+        return "op: a row of what may be a second snapshot, which would count twice."
+            + " To skip it, add --where op!=r. If it is the table's first one, add first_snapshot="
             + snapshot;
       }
       return "op: a row of "

@@ -115,6 +115,38 @@ final class ChangeEventsIT {
     assertThat(cluster.api().counts(namespace, "rest", List.of("a"))).containsEntry("a", 100L);
   }
 
+  @Test
+  void onlyCountedRowsMakeASnapshotTheFirst() throws IOException {
+    String row = "{\"op\":\"r\",\"source\":{\"lsn\":%d},\"after\":{\"sku\":\"a\"}}";
+    Path first = Files.writeString(processes.directory().resolve("1.jsonl"), row.formatted(1));
+    Path second = Files.writeString(processes.directory().resolve("2.jsonl"), row.formatted(2));
+    String mistyped = create();
+    String named = create();
+
+    post(first, mistyped, "key=sku&delta=qtty");
+    post(second, mistyped, "key=sku");
+    post(first, named, "key=sku&where=op!=r");
+    post(first, named, "key=sku&first_snapshot=any");
+    assertThat(post(second, named, "key=sku")).contains("a second snapshot");
+
+    for (String namespace : List.of(mistyped, named)) {
+      assertThat(cluster.api().counts(namespace, "rest", List.of("a"))).containsEntry("a", 100L);
+    }
+  }
+
+  @Test
+  void aFlattenedSnapshotDoesNotCountTwice() throws IOException {
+    Path flat =
+        Files.writeString(
+            processes.directory().resolve("flat.jsonl"), "{\"sku\":\"a\",\"__op\":\"r\"}");
+    String namespace = create();
+
+    post(flat, namespace, "key=sku");
+    assertThat(post(flat, namespace, "key=sku")).contains("a second snapshot");
+
+    assertThat(cluster.api().counts(namespace, "rest", List.of("a"))).containsEntry("a", 100L);
+  }
+
   private static void assertCounts(String namespace, String key, long expected) {
     for (String metric : List.of("file", "rest")) {
       assertThat(cluster.api().counts(namespace, metric, List.of(key)))

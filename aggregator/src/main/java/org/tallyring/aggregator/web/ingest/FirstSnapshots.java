@@ -17,9 +17,8 @@ import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * Remembers, across requests, the Debezium snapshot with which each table's events began. That is
- * known only if the metrics were empty when this aggregator got their first change event.
- * Thread-safe.
+ * Remembers, across requests, the Debezium snapshot that began while the metrics were empty. Until
+ * they have counts, each request starts afresh, so a failed one leaves no trace. Thread-safe.
  */
 final class FirstSnapshots {
 
@@ -34,15 +33,23 @@ final class FirstSnapshots {
    */
   private record Target(long namespaceUid, Set<String> metrics, int deletions) {}
 
+  private record State(Map<String, String> entries, boolean hasCounts) {
+    Optional<Map<String, String>> shared() {
+      return hasCounts && entries.isEmpty() ? Optional.empty() : Optional.of(entries);
+    }
+  }
+
   private final ForwardedAdminService admin;
-  private final Cache<Target, Optional<Map<String, String>>> states =
-      Caffeine.newBuilder().maximumSize(MAX_TARGETS).build();
+  private final Cache<Target, State> states = Caffeine.newBuilder().maximumSize(MAX_TARGETS).build();
 
   FirstSnapshots(ForwardedAdminService admin) {
     this.admin = admin;
   }
 
-  /** Returns the reader's state that requests share; empty if a request must stand alone. */
+  /**
+   * Returns the reader's state that requests share, or nothing if a request must stand alone. The
+   * state has no entries only if the metrics are empty.
+   */
   CompletableFuture<Optional<Map<String, String>>> stateOf(
       NamespaceDefinition namespace, Parameters parameters) {
     if (parameters.text("changes") == null || parameters.text("first_snapshot") != null) {
@@ -56,9 +63,9 @@ final class FirstSnapshots {
     int deletions =
         metrics.stream().mapToInt(name -> namespace.getDeletedMetricsOrDefault(name, 0)).sum();
     Target target = new Target(namespace.getUid(), metrics, deletions);
-    Map<Target, Optional<Map<String, String>>> known = states.asMap();
-    if (known.containsKey(target)) {
-      return CompletableFuture.completedFuture(known.getOrDefault(target, Optional.empty()));
+    State known = states.getIfPresent(target);
+    if (known != null && known.hasCounts()) {
+      return CompletableFuture.completedFuture(known.shared());
     }
     return admin
         .call(
@@ -68,21 +75,27 @@ final class FirstSnapshots {
             stats ->
                 stats.getRangesIncluded() < stats.getRangesTotal()
                     ? Optional.empty()
-                    : known.computeIfAbsent(target, absent -> newState(stats, metrics)));
+                    : update(target, hasCounts(stats, metrics)).shared());
   }
 
-  private static Optional<Map<String, String>> newState(
-      GetMetricStatsResponse stats, Set<String> metrics) {
-    boolean hasCounts =
-        stats.getMetricsList().stream()
-            .filter(each -> metrics.isEmpty() || metrics.contains(each.getMetric().getName()))
-            .anyMatch(each -> each.getHits() > 0 || each.getKeys() > 0);
-    return hasCounts
-        ? Optional.empty()
-        : Optional.of(
-            Caffeine.newBuilder()
-                .maximumSize(MAX_ENTRIES_PER_TARGET)
-                .<String, String>build()
-                .asMap());
+  private State update(Target target, boolean hasCounts) {
+    State earlier = hasCounts ? states.getIfPresent(target) : null;
+    State state =
+        new State(
+            earlier != null
+                ? earlier.entries()
+                : Caffeine.newBuilder()
+                    .maximumSize(MAX_ENTRIES_PER_TARGET)
+                    .<String, String>build()
+                    .asMap(),
+            hasCounts);
+    states.put(target, state);
+    return state;
+  }
+
+  private static boolean hasCounts(GetMetricStatsResponse stats, Set<String> metrics) {
+    return stats.getMetricsList().stream()
+        .filter(each -> metrics.isEmpty() || metrics.contains(each.getMetric().getName()))
+        .anyMatch(each -> each.getHits() > 0 || each.getKeys() > 0);
   }
 }

@@ -284,7 +284,7 @@ final class ForeignEvents {
     Map<String, String> earlier = metrics.readerState();
     if (earlier != null) {
       parser.resume(earlier);
-      firstSnapshot = JsonEvents.ANY_SNAPSHOT;
+      firstSnapshot = earlier.isEmpty() ? JsonEvents.ANY_SNAPSHOT : "";
     }
     return new Mapping(columns, JsonEvents.of(columns, firstSnapshot), parser);
   }

@@ -23,7 +23,7 @@ final class MappedMetrics implements Metrics {
     this.readerState = readerState;
   }
 
-  /** What all earlier change events of these metrics have shown; null if that is not known. */
+  /** The state of {@link FirstSnapshots#stateOf}, or null if the request stands alone. */
   @Nullable Map<String, String> readerState() {
     return readerState;
   }

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.web.ingest;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -180,7 +181,7 @@ class ForeignEventsTest {
     String query = "?metric=m&changes=debezium";
     String row = "{\"op\":\"r\",\"source\":{\"lsn\":%d},\"after\":{\"key\":\"a\"}}";
 
-    String advice = String.valueOf(sent(query, row.formatted(1)).malformed().get(0));
+    String advice = requireNonNull(sent(query, row.formatted(1)).malformed().get(0)).getMessage();
     String named = query + "&" + advice.substring(advice.indexOf("first_snapshot="));
 
     assertThat(increments(sent(named, row.formatted(1)))).hasSize(1);
