@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import java.util.function.Consumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.Sets;
@@ -29,7 +30,7 @@ import org.tallyring.topology.name.MetricSpelling;
  * the rows of other imports. Not thread-safe.
  *
  * <p>Distinct events can have equal rows. So a sample is a single row only if the rows have times
- * and none recurs, and otherwise a run of rows. It is evidence only if it is found exactly once.
+ * and rarely recur, and otherwise a run of rows. It is evidence only if it is found exactly once.
  * Stored sketches depend on the hashes.
  */
 final class FileSurvey implements RowHandler {
@@ -41,12 +42,17 @@ final class FileSurvey implements RowHandler {
   /** Unrelated files may have one in this many samples in common. */
   private static final int MIN_SAMPLES = 4;
 
+  /** Rows recur often if more than one in this many does. */
+  private static final int RARE = 16;
+
   /** Where a sample was found; {@code line} is 0 if it was found again. */
   private record Hit(long row, long line) {}
 
   private final ReplayPlan plan;
   private final boolean hasLines;
+  private final boolean isLog;
   private final TimeFormat timeFormat;
+  private final Consumer<String> timeCheck;
   private final RowSource rows;
   private final long from;
   private final Set<Long> wanted;
@@ -60,6 +66,8 @@ final class FileSurvey implements RowHandler {
   private final Sampler singles = new Sampler(1);
   private final Sampler runs = new Sampler(RUN_ROWS);
   private final long[] run = new long[RUN_ROWS];
+  private final Sum ofLines = new Sum();
+  private final Sum ofCells = new Sum();
 
   /** Recent hashes, by their low bits. */
   private final long[] recent = new long[1 << 12];
@@ -68,14 +76,13 @@ final class FileSurvey implements RowHandler {
   private LineSpan first = LineSpan.NONE;
   private LineSpan last = LineSpan.NONE;
   private long count;
-  private long sum;
-  private long firstHash;
-  private boolean recurs;
+  private long recurrences;
   private boolean hasUntimed;
 
   /**
    * Creates the survey of an open file.
    *
+   * @param timeCheck throws for a time that fails the import
    * @param from the offset of the first row that is new to this import
    * @param sameStart the other imports whose files start like this one
    * @param wanted the samples to search for
@@ -83,13 +90,16 @@ final class FileSurvey implements RowHandler {
   FileSurvey(
       ReplayPlan plan,
       FileForm form,
+      Consumer<String> timeCheck,
       RowSource rows,
       long from,
       List<FileImport> sameStart,
       Set<Long> wanted) {
     this.plan = plan;
     this.hasLines = form.hasLines();
+    this.isLog = form.format().isLog();
     this.timeFormat = plan.newTimeFormat(form);
+    this.timeCheck = timeCheck;
     this.rows = rows;
     this.from = from;
     this.wanted = wanted;
@@ -111,9 +121,12 @@ final class FileSurvey implements RowHandler {
       return;
     }
     RowTimes times = plan.columns().rows().times();
+    String text = row.time();
+    if (text != null) {
+      timeCheck.accept(text);
+    }
     Long time;
     try {
-      String text = row.time();
       time = text == null || text.isBlank() ? times.at() : Long.valueOf(timeFormat.millis(text));
     } catch (DateTimeException rejectedByTheImport) {
       return;
@@ -130,9 +143,11 @@ final class FileSurvey implements RowHandler {
       findRepeats(span, time);
     }
     first = count == 0 ? span : first;
+    long cells = hash(row);
+    ofCells.add(cells);
     // The elements of one line share its hash.
     if (!hasLines || !span.equals(last)) {
-      add(hasLines ? span.checksum() - before.checksum() : hash(row), time, row.line());
+      add(hasLines ? span.checksum() - before.checksum() : cells, time, row.line());
     }
     last = span;
   }
@@ -160,10 +175,9 @@ final class FileSurvey implements RowHandler {
 
   private void add(long hash, @Nullable Long time, long line) {
     int slot = (int) hash & (recent.length - 1);
-    recurs |= recent[slot] == hash;
+    recurrences += recent[slot] == hash ? 1 : 0;
     recent[slot] = hash;
-    firstHash = count == 0 ? hash : firstHash;
-    sum += hash;
+    ofLines.add(hash);
     run[(int) (count++ % RUN_ROWS)] = hash;
     long seconds = time == null ? 0 : Math.floorDiv(time, 1000);
     sample(singles, seconds, hash, line);
@@ -185,18 +199,26 @@ final class FileSurvey implements RowHandler {
   }
 
   RowSketch sketch() {
-    return hasUntimed || recurs
-        ? new RowSketch(sum, tailSum(), runs.stride, runs.samples())
-        : new RowSketch(sum, tailSum(), 0, singles.samples());
+    return hasUntimed || recurrences * RARE > count
+        ? new RowSketch(sum().all, tailSum(), runs.stride, runs.samples())
+        : new RowSketch(sum().all, tailSum(), 0, singles.samples());
+  }
+
+  /** The counted cells survive a conversion of the file, but a few can be equal by chance. */
+  private Sum sum() {
+    return count >= RUN_ROWS ? ofCells : ofLines;
   }
 
   private long tailSum() {
-    return count > (hasUntimed ? 2 : 1) ? sum - firstHash : 0;
+    return count > (hasUntimed ? 2 : 1) ? sum().all - sum().first : 0;
   }
 
   /** Whether another file has the same rows, in any order or apart from the first. */
   boolean hasRowsOf(RowSketch other) {
-    return count > 0 && (sum == other.sum() || (tailSum() != 0 && tailSum() == other.tailSum()));
+    long tail = tailSum();
+    return count > 0
+        && (sum().all == other.sum()
+            || (tail != 0 && (tail == other.tailSum() || tail == other.sum())));
   }
 
   boolean isEmpty() {
@@ -234,7 +256,12 @@ final class FileSurvey implements RowHandler {
     if (hits.isEmpty()) {
       return 0;
     }
-    List<Long> expected = other.samples().stream().filter(singles::spans).toList();
+    List<Long> expected =
+        other.samples().stream().filter(sample -> singles.spans(sample, 0)).toList();
+    // A log can have equal lines on both sides of a rotation, within one second.
+    if (isLog && expected.size() == 1 && !singles.spans(expected.get(0), 1)) {
+      return 0;
+    }
     List<Hit> found =
         expected.stream()
             .flatMap(sample -> Stream.ofNullable(hits.get(sample)))
@@ -254,6 +281,17 @@ final class FileSurvey implements RowHandler {
         && other.samples().size() >= MIN_SAMPLES
         && other.samples().stream().filter(hits::containsKey).count() * MIN_SAMPLES
             <= other.samples().size();
+  }
+
+  /** A sum of hashes, which does not depend on their order. */
+  private static final class Sum {
+    private long all;
+    private long first;
+
+    void add(long hash) {
+      first = all == 0 ? hash : first;
+      all += hash;
+    }
   }
 
   /** Retains evenly spaced samples of a sequence of unknown length. */
@@ -291,9 +329,9 @@ final class FileSurvey implements RowHandler {
     }
 
     /** Whether the time of a sample lies within those that were added. It wraps after 136 years. */
-    boolean spans(long sample) {
-      return Integer.toUnsignedLong((int) ((sample >> Integer.SIZE) - minSeconds))
-          <= maxSeconds - minSeconds;
+    boolean spans(long sample, int marginSeconds) {
+      long offset = Integer.toUnsignedLong((int) ((sample >> Integer.SIZE) - minSeconds));
+      return offset >= marginSeconds && offset <= maxSeconds - minSeconds - marginSeconds;
     }
 
     List<Long> samples() {

@@ -73,11 +73,15 @@ final class NamespaceMetrics implements Metrics {
     }
     deletions = namespace.getDeletedMetricsMap();
     this.creator = creator;
+    timeZone = timeZoneOf(namespace);
+  }
+
+  /** Returns null for UTC. */
+  static @Nullable String timeZoneOf(NamespaceDefinition namespace) {
     TimeZone zone = namespace.getTimeZone();
-    timeZone =
-        zone.getOffsetSecondsList().stream().allMatch(offset -> offset == 0)
-            ? null
-            : zone.getName();
+    return zone.getOffsetSecondsList().stream().allMatch(offset -> offset == 0)
+        ? null
+        : zone.getName();
   }
 
   @Override

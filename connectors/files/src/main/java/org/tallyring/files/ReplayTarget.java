@@ -152,10 +152,9 @@ public record ReplayTarget(
               .formatted(namespace));
       return null;
     }
-    long idHorizon =
-        Namespaces.eventIdHorizonMillis(
-            Objects.requireNonNullElse(existing, NamespaceDefinition.getDefaultInstance()));
-    return new SourceCheck(history, replay, Duration.ofMillis(idHorizon), follows, notes);
+    NamespaceDefinition definition =
+        Objects.requireNonNullElse(existing, NamespaceDefinition.getDefaultInstance());
+    return new SourceCheck(history, replay, definition, follows, notes);
   }
 
   private void noteUncountedUsers(Replay replay, Set<String> distinct) {

@@ -1,5 +1,7 @@
 package org.tallyring.files;
 
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.namespace.Namespaces;
 import static java.util.function.Predicate.not;
 
 import java.io.IOException;
@@ -55,6 +57,7 @@ final class SourceCheck {
   private final ReplayPlan plan;
   private final Instant now;
   private final Duration idHorizon;
+  private final OptionEffects effects;
   private final boolean follows;
   private final Consumer<String> notes;
   private final ImportMatcher matcher;
@@ -70,19 +73,20 @@ final class SourceCheck {
   /**
    * Creates a check.
    *
-   * @param idHorizon how long the namespace deduplicates event ids
+   * @param namespace the definition, or the default instance if the import creates it
    * @param follows whether the files are those of a followed log, which cannot overlap
    */
   SourceCheck(
       ImportHistory history,
       Replay replay,
-      Duration idHorizon,
+      NamespaceDefinition namespace,
       boolean follows,
       Consumer<String> notes) {
     this.history = history;
     this.plan = replay.plan();
     this.now = replay.now();
-    this.idHorizon = idHorizon;
+    this.idHorizon = Duration.ofMillis(Namespaces.eventIdHorizonMillis(namespace));
+    this.effects = new OptionEffects(plan, NamespaceMetrics.timeZoneOf(namespace), notes);
     this.follows = follows;
     this.notes = notes;
     matcher = new ImportMatcher(history, replay, plan.again());
@@ -161,6 +165,9 @@ final class SourceCheck {
       requireNoSegments(input, survey, rivals.stream().filter(not(sameStart::contains)));
       begin(input, survey, !repeated.isEmpty());
     } else {
+      if (!follows && !survey.hasUntimedRows() && !areIdsRetained(own.name())) {
+        requireNoOverlap(input, "its own earlier lines", survey.overlap(own.name().sketch()));
+      }
       own.reserve(survey.last());
     }
   }
@@ -188,7 +195,8 @@ final class SourceCheck {
             : sameStart.stream().mapToLong(FileImport::limit).max().orElse(0);
     InputStream text = end == 0 ? null : file.readAhead();
     try (RowSource rows = input.form().opener().open(text == null ? file.openHead() : text)) {
-      FileSurvey survey = new FileSurvey(plan, input.form(), rows, from, sameStart, samples);
+      Consumer<String> times = effects.timesOf(file.name(), input.form());
+      FileSurvey survey = new FileSurvey(plan, input.form(), times, rows, from, sameStart, samples);
       try {
         survey.read(text == null ? Long.MAX_VALUE : end);
       } catch (IOException e) {

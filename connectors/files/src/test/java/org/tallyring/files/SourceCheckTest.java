@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import org.tallyring.proto.v1.TimeZone;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -67,6 +68,8 @@ final class SourceCheckTest {
   private @Nullable String metric;
   private long fingerprint;
   private boolean again;
+  private NamespaceDefinition namespace =
+      NamespaceDefinition.newBuilder().setEventIdHorizonMillis(Duration.ofDays(1).toMillis()).build();
   private Instant now = Instant.parse("2026-04-01T00:00:30Z");
   private long counted;
   private @Nullable SourceCheck check;
@@ -442,6 +445,54 @@ final class SourceCheckTest {
     assertConflict(() -> replay(HEADER + rows(0, 3)), "with tally 0.9.0");
   }
 
+  @Test
+  void aSortedDownloadWithOneEqualPairOfRowsIsAConflict() throws IOException {
+    replay(HEADER + row(0) + rows(0, 1000));
+    List<String> lines = (row(0) + rows(0, 1010)).lines().toList();
+
+    assertConflict(() -> replay(HEADER + String.join("\n", Lists.reverse(lines))), "overlaps");
+  }
+
+  @Test
+  void aFileThatWasSavedWithAnotherLayoutIsAConflict() throws IOException {
+    replay(HEADER + rows(0, 200));
+
+    assertConflict(() -> replay((HEADER + rows(0, 200)).replace("\n", ",x\n")), "has the rows of");
+  }
+
+  @Test
+  void aRowBeforeAShortFileWithoutTimesIsAConflict() throws IOException {
+    columns = columns("k", null);
+    String rows = String.join("", keys(1, 15, 1000));
+    replay("k\n" + rows);
+
+    assertConflict(() -> replay("k\nnew\n" + rows), "has the rows of");
+  }
+
+  @Test
+  void anOverlappingDownloadThatWasAppendedIsAConflict() throws IOException {
+    replay(HEADER + rows(0, 200));
+
+    assertConflict(() -> replay(HEADER + rows(0, 200) + rows(100, 300)), "its own earlier lines");
+  }
+
+  @Test
+  void aLogMayRepeatItsLastLineAfterARotation() throws IOException {
+    columns = columns(null, null);
+    String boundary = requests(7, 8).replace(":00 +", ":01 +");
+    String later = requests(100, 200).replace(":00 +", ":02 +");
+
+    assertThat(replay(file("a.log.1", requests(0, 100) + boundary), file("a.log", boundary + later)))
+        .isEqualTo(202);
+  }
+
+  @Test
+  void aLateTimeWithoutAnOffsetFailsBeforeAnythingCounts() {
+    namespace = namespace.toBuilder().setTimeZone(TimeZone.newBuilder().setName("Asia/Tokyo").addOffsetSeconds(32_400)).build();
+
+    assertConflict(() -> replay(HEADER + rows(0, 60) + "a,2026-03-02T10:00:00,1\n"), "--time-zone");
+  }
+
   private void assertConflict(ThrowingCallable replay, String message) {
     long before = counted;
     assertThatThrownBy(replay).isInstanceOf(ConnectorException.class).hasMessageContaining(message);
@@ -557,7 +608,7 @@ final class SourceCheckTest {
     Replay replay = new Replay(plan, rejections, Progress.SILENT, now, notes::add);
     replay.check(List.of(files));
     check =
-        new SourceCheck(history(), replay, Duration.ofDays(1), /* follows= */ false, notes::add);
+        new SourceCheck(history(), replay, namespace, /* follows= */ false, notes::add);
     LogPositions positions = check.check();
     long before = counted;
     NamespaceMetrics metrics =

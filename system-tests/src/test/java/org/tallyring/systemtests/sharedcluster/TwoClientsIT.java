@@ -24,7 +24,7 @@ import org.tallyring.systemtests.proxy.CuttingProxy;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
-/** Checks that deduplication applies to one client's retries, but not across two clients. */
+/** Checks that a file counts once, although clients import it concurrently or retry. */
 @Tag(Tier.EXTENDED)
 final class TwoClientsIT {
 
@@ -46,17 +46,18 @@ final class TwoClientsIT {
   }
 
   @Test
-  void aFileReplayedByTwoClientsAtOnceCountsTwice() {
+  void aFileReplayedByTwoClientsAtOnceCountsOnce() {
     Tally tally = cluster.tally();
     List<TallyProcess> replays =
         List.of(tally.startReplay(SET, "twice"), tally.startReplay(SET, "twice"));
+    long recorded = 0;
     for (TallyProcess replay : replays) {
       Tally.Outcome outcome = tally.outcome(replay, REPLAY_TIMEOUT);
       assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
-      assertThat(outcome.lastLine())
-          .isEqualTo("recorded %d, duplicate 0, rejected 0", SET.validRows());
+      recorded += ReplayTotals.of(outcome).recorded();
     }
-    new TruthChecks(tally, cluster.api(), processes.directory()).assertEveryCount(SET, "twice", 2);
+    assertThat(recorded).isEqualTo(SET.validRows());
+    new TruthChecks(tally, cluster.api(), processes.directory()).assertEveryCount(SET, "twice", 1);
   }
 
   @Test
