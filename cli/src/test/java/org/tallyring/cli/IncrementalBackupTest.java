@@ -160,6 +160,16 @@ final class IncrementalBackupTest {
     assertThat(run(restore + " --backup " + ofA).err()).contains("checking backup " + ofA);
   }
 
+  @Test
+  void restoreMakesTheOperatorChooseIfAManifestIsDamaged() throws IOException {
+    Files.write(directory.resolve("backups/" + backUp(A)), new byte[1]);
+    backUp(B);
+
+    assertThat(run("restore --server " + source.address()).err())
+        .contains("Select one with --backup")
+        .doesNotContain("checking backup");
+  }
+
   private static void flipLastBit(Path block) throws IOException {
     byte[] bytes = Files.readAllBytes(block);
     bytes[bytes.length - 1] ^= 1;

@@ -121,7 +121,13 @@ public final class RestoreCommand extends AdminCommand {
 
   /** After a disaster, the newest backup may be that of the empty replacement. */
   private void requireOneCluster(BackupRepository repository) throws IOException {
-    Map<String, List<String>> clusters = repository.idsByCluster(console::note);
+    Map<String, List<String>> clusters =
+        repository.idsByCluster(
+            damage -> {
+              throw CliException.failed(
+                  "nothing was restored: %s, so it may be the only backup of its cluster. Select one with --backup"
+                      .formatted(damage));
+            });
     if (clusters.size() > 1) {
       List<String> newest = new ArrayList<>();
       for (Map.Entry<String, List<String>> cluster : clusters.entrySet()) {
@@ -153,6 +159,7 @@ public final class RestoreCommand extends AdminCommand {
             .collect(Collectors.toMap(NamespaceDefinition::getName, Function.identity()));
     String loss = checkConflicts(saved, existing);
     if (!confirmation.allows(console, () -> loss)) {
+      saved.forEach(each -> new RestoredSecrets(this, each).preview());
       return;
     }
     long[] keys = new long[saved.size()];

@@ -11,20 +11,30 @@ import org.tallyring.proto.v1.WebhookFormat;
 /** Reports the webhooks of a restored namespace, and gives them their secrets from the backup. */
 record RestoredSecrets(AdminCommand cluster, SavedNamespace saved) {
 
+  /** Reports the webhooks in a dry run. */
+  void preview() {
+    for (Webhook webhook : saved.definition().getWebhooksList()) {
+      report(
+          "webhook %s of %s would send alerts to %s. --without-webhooks omits it", webhook);
+    }
+  }
+
   void apply() {
     for (Webhook webhook : saved.definition().getWebhooksList()) {
-      // The rest of the URL often holds a secret.
-      cluster.console.note(
-          "webhook %s of %s is live, and sends alerts to %s. If this cluster is a copy, restore again with --replace --without-webhooks"
-              .formatted(
-                  webhook.getName(),
-                  saved.definition().getName(),
-                  URI.create(webhook.getUrl()).getHost()));
+      report(
+          "webhook %s of %s is live, and sends alerts to %s. If this cluster is a copy, restore again with --replace --without-webhooks",
+          webhook);
       saved.secrets().stream()
           .filter(each -> each.getWebhook().equals(webhook.getName()))
           .findAny()
           .ifPresentOrElse(secrets -> restore(webhook, secrets), () -> reportNewSecret(webhook));
     }
+  }
+
+  private void report(String template, Webhook webhook) {
+    // The rest of the URL often holds a secret.
+    String host = URI.create(webhook.getUrl()).getHost();
+    cluster.console.note(template.formatted(webhook.getName(), saved.definition().getName(), host));
   }
 
   private void restore(Webhook webhook, WebhookSecrets secrets) {

@@ -106,11 +106,6 @@ public final class SnapshotClient {
   }
 
   /** Stores a file as a snapshot unless an interrupted restore has done so; returns its name. */
-  public String upload(SnapshotFile file) {
-    return upload(file, /* withoutWebhooks= */ false);
-  }
-
-  /** As {@link #upload(SnapshotFile)}, and may omit the webhooks of the file's namespace. */
   public String upload(SnapshotFile file, boolean withoutWebhooks) {
     String name = "file-%08x%s".formatted(file.crc32c(), withoutWebhooks ? "-no-webhooks" : "");
     PortableBlock header =

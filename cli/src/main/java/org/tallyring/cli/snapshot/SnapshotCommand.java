@@ -49,6 +49,15 @@ public final class SnapshotCommand {
     return text;
   }
 
+  /** Fails a dry run, which sends the cluster no request that it could reject. */
+  private static void requireListed(SnapshotClient snapshots, String text) {
+    String name = SnapshotReference.parse(text).name();
+    if (snapshots.list().stream().noneMatch(snapshot -> snapshot.getName().equals(name))) {
+      throw CliException.failed(
+          "snapshot " + text + " does not exist; list snapshots with `tally snapshot list`");
+    }
+  }
+
   public static CommandLine commandLine(Console console) {
     return new CommandLine(new SnapshotCommand())
         .addSubcommand(new Create(console))
@@ -193,6 +202,12 @@ public final class SnapshotCommand {
         description = "Restore into a namespace that has counts. Its current counts are lost.")
     private boolean replace;
 
+    @Option(
+        names = "--without-webhooks",
+        description =
+            "Omit the webhooks of a file, so that a copy sends no alerts to the original's receivers.")
+    private boolean withoutWebhooks;
+
     Restore(Console console) {
       super(console);
     }
@@ -202,6 +217,12 @@ public final class SnapshotCommand {
       String into = namespace == null ? "" : NameArguments.checked("--namespace", namespace);
       SnapshotClient snapshots = new SnapshotClient(console, connection());
       if (NameRules.violation("name", SnapshotReference.parse(source).name()) == null) {
+        if (withoutWebhooks) {
+          throw CliException.usage("--without-webhooks requires a file, not a snapshot name");
+        }
+        if (confirmation.isDryRun()) {
+          requireListed(snapshots, source);
+        }
         if (mayRestoreInto(into.isEmpty() ? originOf(snapshots) : into)) {
           print(snapshots.restore(source, into));
         }
@@ -211,11 +232,11 @@ public final class SnapshotCommand {
       if (!mayRestoreInto(into.isEmpty() ? file.header().getNamespace().getName() : into)) {
         return;
       }
-      String name = snapshots.upload(file);
+      String name = snapshots.upload(file, withoutWebhooks);
       print(snapshots.restore(name, into));
-      if (file.header().getNamespace().getWebhooksCount() > 0) {
+      if (file.header(withoutWebhooks).getNamespace().getWebhooksCount() > 0) {
         console.note(
-            "the snapshot has webhooks. Under another name they are omitted, and in another cluster they get new secrets. Check `tally webhook list`; `tally webhook set` prints a secret");
+            "the snapshot has webhooks. They are live, except under another name. If this cluster is a copy, delete the namespace and restore with --without-webhooks. In another cluster they get new secrets. Check `tally webhook list`; `tally webhook set` prints a secret");
       }
       snapshots.delete(name);
     }
@@ -287,8 +308,12 @@ public final class SnapshotCommand {
     @Override
     public void run() {
       String checked = reference(name);
+      SnapshotClient snapshots = new SnapshotClient(console, connection());
+      if (confirmation.isDryRun()) {
+        requireListed(snapshots, checked);
+      }
       if (confirmation.allows(console, () -> "Deleting the snapshot " + checked + ".")) {
-        new SnapshotClient(console, connection()).delete(checked);
+        snapshots.delete(checked);
         printDeleted(name);
       }
     }
