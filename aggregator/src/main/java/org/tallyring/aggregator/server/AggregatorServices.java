@@ -188,6 +188,7 @@ public final class AggregatorServices implements AutoCloseable {
         cluster,
         collected,
         config.metrics(),
+        config.clock(),
         config.origins(),
         config.security().authenticator(),
         inFlight,

@@ -4,6 +4,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.prometheus.PrometheusExpositionService;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import org.tallyring.access.Authenticator;
@@ -49,6 +50,7 @@ public final class RestServices {
       Cluster cluster,
       CollectedRankings collected,
       PrometheusMeterRegistry registry,
+      InstantSource clock,
       Set<String> origins,
       Authenticator authenticator,
       InFlightCalls inFlight,
@@ -62,7 +64,7 @@ public final class RestServices {
         List.of(
             new QueryResource(queries, rendered),
             new TopKStreamResource(queries, watches, lifetime, rendered),
-            new EventsResource(cluster, writes, namespaces, admin, authenticator, registry),
+            new EventsResource(cluster, writes, namespaces, admin, authenticator, registry, clock),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(admin),
             new MetricsResource(admin),

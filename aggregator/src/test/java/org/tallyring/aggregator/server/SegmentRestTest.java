@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.server;
 
+import static com.google.common.base.Strings.nullToEmpty;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,16 +10,20 @@ import io.grpc.stub.StreamObserver;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -33,6 +38,7 @@ final class SegmentRestTest {
   private static final String VALID = track("Clicks", "{\"product_id\":\"lamp\"}", "2026-01-15");
 
   private final List<String> counted = new CopyOnWriteArrayList<>();
+  private final List<Instant> times = new CopyOnWriteArrayList<>();
   private SecuredAggregator secured;
   private String token;
 
@@ -72,6 +78,7 @@ final class SegmentRestTest {
       } else if (invalid == 0 || request.getPartial()) {
         counted.add(
             request.getNamespace() + " " + request.getIncrements(row).getKey().toStringUtf8());
+        times.add(Instant.ofEpochMilli(request.getIncrements(row).getEventTimeMillis()));
         response.addOutcomes(RowOutcome.ROW_OUTCOME_APPLIED).setApplied(response.getApplied() + 1);
       } else {
         response.addOutcomes(RowOutcome.ROW_OUTCOME_LEFT_OUT);
@@ -121,6 +128,7 @@ final class SegmentRestTest {
   @BeforeEach
   void clear() {
     counted.clear();
+    times.clear();
   }
 
   @Test
@@ -233,6 +241,54 @@ final class SegmentRestTest {
     }
 
     assertThat(counted).containsExactly("shop lamp", "blog lamp");
+  }
+
+  /** The server's clock shows 2026-01-15T10:30:00Z, and the call's timestamp is at 10:00 of its day. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          # The day of the call | the fields of its batch | its own fields | its counted time
+          2026-01-12 | 'sentAt':'2026-01-12T10:30:00Z', | | 2026-01-15T10:00:00Z
+          2026-01-12 | 'sentAt':'2026-01-12T10:29:43.5Z', | | 2026-01-15T10:00:00Z
+          2026-01-16 | 'sentAt':'2026-01-16T12:10:00+0200', | | 2026-01-15T10:20:00Z
+          2026-01-12 | | 'sentAt':'2026-01-12T10:30:00Z', | 2026-01-15T10:00:00Z
+          2026-01-12 | 'sentAt':'2026-01-15T10:30:00Z', | 'sentAt':'2026-01-12T10:30:00Z', | 2026-01-12T10:00:00Z
+          2026-01-12 | 'sentAt':'2026-01-15T10:29:31Z', | | 2026-01-12T10:00:00Z
+          2026-01-12 | 'sentAt':'2026-01-15T10:30:29Z', | | 2026-01-12T10:00:00Z
+          2026-01-12 | 'sentAt':'soon', | | 2026-01-12T10:00:00Z
+          2026-01-12 | 'sentAt':null, | | 2026-01-12T10:00:00Z
+          2026-01-12 | 'sentAt':'0001-01-01T00:00:00Z', | | 2026-01-12T10:00:00Z
+          2026-01-12 | | 'sentAt':'2026-01-12T10:30:00Z','receivedAt':'2026-01-12T10:30:01Z', | 2026-01-12T10:00:00Z
+          2026-01-15 | 'sentAt':'2026-01-15T10:00:00Z','context':{'library':{'name':'analytics-java'}}, | | 2026-01-15T10:00:00Z
+          2026-01-16 | 'sentAt':'2026-01-16T10:30:00Z','context':{'library':{'name':'analytics-java'}}, | | 2026-01-15T10:00:00Z
+          """)
+  void sentAtCorrectsAWrongClock(
+      String day, @Nullable String ofBatch, @Nullable String ofCall, Instant expected) throws Exception {
+    String call = track("Clicks", "{'product_id':'lamp'}", day).substring(1);
+    String body =
+        "{%s'batch':[{%s%s]}".formatted(nullToEmpty(ofBatch), nullToEmpty(ofCall), call);
+
+    secured.running.post(
+        "/v1/batch", body.replace('\'', '"'), "authorization", basic("shop:" + token));
+
+    assertThat(times).containsExactly(expected);
+  }
+
+  @Test
+  void sentAtIsIgnoredUnderARequestIdAndOnTheRouteOfANamespace() throws Exception {
+    String call = "{\"sentAt\":\"2026-01-15T10:10:00Z\"," + VALID.substring(1);
+    String key = basic("shop:" + token);
+
+    secured.running.post("/v1/t", call, "authorization", key);
+    secured.running.post("/v1/t", call, "authorization", key, "idempotency-key", "a");
+    secured.running.post("/v1/namespaces/shop/events", call, "authorization", key);
+
+    assertThat(times)
+        .map(Instant::toString)
+        .containsExactly("2026-01-15T10:20:00Z", "2026-01-15T10:00:00Z", "2026-01-15T10:00:00Z");
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,9 @@ public final class EventsResource {
   /** Names the cluster in a response, and in a retry. */
   public static final String CLUSTER_HEADER = "tallyring-cluster-id";
 
+  /** The route of Segment's Java SDK, and those of its browser SDK: one letter per kind of call. */
+  public static final String SEGMENT_SDK_ROUTE = "regex:^/v1/(?<route>import/?|[abgipst])$";
+
   private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
 
   private final Cluster cluster;
@@ -63,6 +67,7 @@ public final class EventsResource {
   private final FirstSnapshots snapshots;
   private final Authenticator authenticator;
   private final MeterRegistry registry;
+  private final InstantSource clock;
 
   public EventsResource(
       Cluster cluster,
@@ -70,13 +75,15 @@ public final class EventsResource {
       NamespaceCache namespaces,
       ForwardedAdminService admin,
       Authenticator authenticator,
-      MeterRegistry registry) {
+      MeterRegistry registry,
+      InstantSource clock) {
     this.cluster = cluster;
     this.calls = calls;
     this.namespaces = namespaces;
     this.snapshots = new FirstSnapshots(admin);
     this.authenticator = authenticator;
     this.registry = registry;
+    this.clock = clock;
   }
 
   /**
@@ -115,6 +122,7 @@ public final class EventsResource {
   @Post
   @Path("/v1/batch")
   @Path("/v1/track")
+  @Path(SEGMENT_SDK_ROUTE)
   @Permission(Scope.ANONYMOUS) // The token may be in the body, and is checked below.
   public CompletableFuture<HttpResponse> recordFromSegment(
       ServiceRequestContext context, AggregatedHttpRequest request) {
@@ -130,6 +138,11 @@ public final class EventsResource {
       RestAuthorizer.setCaller(
           context, authenticator.identify(authorization(request, key), context.sslSession()));
       RestAuthorizer.require(context, Role.INGEST, key.namespace());
+      // A retry under a request id must have the same times, however late it arrives.
+      if (!request.headers().contains(EventsDocument.REQUEST_ID_HEADER)
+          && !request.headers().contains(EventsDocument.IDEMPOTENCY_KEY_HEADER)) {
+        body.objects().forEach(sent -> SenderClock.correct(sent, clock.millis()));
+      }
       return recordMapped(context, fields, key.namespace(), body, /* allSegment= */ true);
     } catch (StatusRuntimeException rejection) {
       return unsent(context, rejection);

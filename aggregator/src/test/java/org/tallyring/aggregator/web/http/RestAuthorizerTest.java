@@ -113,6 +113,7 @@ final class RestAuthorizerTest {
       POST /v1/track: write:shop admin:shop admin:*
       POST /v1/upgrade/finalize: admin:*
       POST /v1/upgrade/hold: admin:*
+      POST /v1/{route}: write:shop admin:shop admin:*
       PUT /v1/namespaces/{namespace}/limits: admin:*
       PUT /v1/namespaces/{namespace}/metrics/{metric}: admin:shop admin:*
       PUT /v1/namespaces/{namespace}/metrics/{metric}/labels/{label}: admin:shop admin:*
@@ -177,7 +178,7 @@ final class RestAuthorizerTest {
         switch (path) {
           case "/v1/namespaces" -> "{\"name\":\"shop\"}";
           case "/v1/snapshots" -> "{\"name\":\"monday\",\"namespace\":\"shop\"}";
-          case "/v1/batch", "/v1/track" -> "{\"writeKey\":\"shop\",\"batch\":[]}";
+          case "/v1/batch", "/v1/track", "/v1/b" -> "{\"writeKey\":\"shop\",\"batch\":[]}";
           default -> "{}";
         };
     HttpRequest.Builder request =
@@ -198,6 +199,7 @@ final class RestAuthorizerTest {
         route
             .substring(route.indexOf(' ') + 1)
             .replace("{namespace}", "shop")
+            .replace("{route}", "b")
             .replaceAll("\\{\\w+}", "x");
     String target =
         path.equals("/top-k") || path.equals("/v1/events") ? path + "?namespace=shop" : path;
