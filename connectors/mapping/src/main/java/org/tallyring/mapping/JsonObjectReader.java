@@ -233,11 +233,7 @@ final class JsonObjectReader implements JsonEvents {
         return;
       }
       if (column != null && row[i] == null && (i < USER || i >= secondKey)) {
-        String advice = i == DELTA || i >= firstOperand ? NumberReader.defaultAdvice(column) : "";
-        handler.rejected(
-            line,
-            reasonOf(i),
-            names[i] + ": missing (expected: a string or a number" + advice + ")");
+        handler.rejected(line, reasonOf(i), missing(i, column));
         return;
       }
       if (column != null && row[i] == null) {
@@ -253,6 +249,11 @@ final class JsonObjectReader implements JsonEvents {
                 : Arrays.stream(row, firstOperand, names.length).map(String::valueOf).toList(),
             list == null ? Set.of() : list.nextOmitted(line),
             retracts);
+    if (key.size() == 1 && key.get(0).isEmpty()) {
+      // The parser would reject it too, but does not know the field.
+      handler.rejected(line, reasonOf(KEY), missing(KEY, columns.keys().get(0)));
+      return;
+    }
     if (retracts && !isEmpty(row[EVENT_ID])) {
       row[EVENT_ID] += "-";
     }
@@ -263,6 +264,14 @@ final class JsonObjectReader implements JsonEvents {
     String time =
         row[TIME] == null || row[CLOCK] == null ? row[TIME] : row[TIME] + " " + row[CLOCK];
     handler.row(new RawRow(line, key, time, amounts, row[EVENT_ID], row[USER], rowLabels));
+  }
+
+  private String missing(int index, ColumnRef column) {
+    String advice = index == DELTA || index >= firstOperand ? NumberReader.defaultAdvice(column) : "";
+    if (index == KEY) {
+      advice = "; count such rows with --default %1$s=none, or skip them with --where %1$s!=".formatted(column.text());
+    }
+    return column.text() + ": missing (expected: a string or a number" + advice + ")";
   }
 
   private ErrorReason reasonOf(int column) {

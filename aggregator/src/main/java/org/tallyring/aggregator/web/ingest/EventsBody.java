@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.web.ingest;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -32,6 +34,7 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
   static final int MAX_EVENTS = 10_000;
 
   private static final int PIECE_BYTES = 64 << 10;
+  private static final int MAX_PING_BYTES = 32;
 
   /**
    * Parses a request body.
@@ -77,6 +80,11 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
           objects.size() + " (expected: 1.." + MAX_EVENTS + ")");
     }
     return new EventsBody(objects, alone);
+  }
+
+  /** Whether it is the form with which WooCommerce tests a webhook. Other forms may be events. */
+  static boolean isPing(byte[] bytes) {
+    return bytes.length <= MAX_PING_BYTES && new String(bytes, US_ASCII).matches("webhook_id=\\d+");
   }
 
   static boolean isBinaryCloudEvent(AggregatedHttpRequest request) {

@@ -50,7 +50,7 @@ public final class EventsResource {
   private static final List<String> PARAMETERS =
       Stream.concat(
               ForeignEvents.PARAMETERS.stream(),
-              Stream.of("partial", "age_ms", "sequence", "returning", "numbers"))
+              Stream.of("event_id_scope", "partial", "age_ms", "sequence", "returning", "numbers"))
           .toList();
 
   /** Names the cluster in a response, and in a retry. */
@@ -108,6 +108,10 @@ public final class EventsResource {
         if (plain != null) {
           return record(context, fields, namespace, plain, /* segment= */ false);
         }
+      }
+      if (EventsBody.isPing(bytes)) {
+        SentEvents ignored = new SentEvents.Builder().build(/* objects= */ 1, null);
+        return record(context, fields, namespace, ignored, /* segment= */ false);
       }
       EventsBody events = EventsBody.of(body, bytes);
       return ForeignEvents.isForeign(fields, events)
@@ -235,8 +239,10 @@ public final class EventsResource {
       ServiceRequestContext context,
       Parameters parameters,
       String namespace,
-      SentEvents sent,
+      SentEvents parsed,
       boolean segment) {
+    String scope = parameters.text("event_id_scope");
+    SentEvents sent = scope == null ? parsed : parsed.withIdsWithin(scope);
     boolean partial = parameters.flag("partial");
     String returning = parameters.text("returning");
     if (returning != null && !returning.equals("count")) {

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.web.ingest;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.ByteString;
 import com.google.rpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
@@ -10,9 +11,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.topology.name.EventIdRules;
 
 /**
  * The increments of a request. A malformed event is replaced by an increment that no shard accepts,
@@ -37,6 +40,21 @@ record SentEvents(
     BitSet used = new BitSet(objects);
     indexes.forEach(used::set);
     return objects - used.cardinality();
+  }
+
+  /** The same events, whose ids differ from those of any other scope. Ranges store the result. */
+  SentEvents withIdsWithin(String scope) {
+    List<Increment> scoped = new ArrayList<>(increments);
+    for (int row = 0; row < scoped.size(); row++) {
+      ByteString id = scoped.get(row).getEventId();
+      if (!id.isEmpty()) {
+        byte[] within = EventIdRules.within(scope, EventIdRules.format(id.toByteArray()));
+        scoped.set(row, scoped.get(row).toBuilder().setEventId(ByteString.copyFrom(within)).build());
+      } else if (!malformed.containsKey(row)) {
+        throw Parameters.bad("event_id_scope", "needs events with an event_id");
+      }
+    }
+    return new SentEvents(scoped, indexes, malformed, objects, requestId);
   }
 
   static final class Builder {
