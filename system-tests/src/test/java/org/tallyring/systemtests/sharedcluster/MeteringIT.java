@@ -183,7 +183,7 @@ final class MeteringIT {
       assertThat(post("/v1/track", quote + "track" + quote, track)).isEqualTo(200);
     }
 
-    assertThat(post(NAMESPACE + "/events", "order 17", event.formatted(5))).isEqualTo(409);
+    assertThat(post(NAMESPACE + "/events", "order 17", event.formatted(5))).isEqualTo(422);
     assertThat(post(NAMESPACE + "/events", "k".repeat(256), event.formatted(5))).isEqualTo(400);
     assertThat(count("once")).isEqualTo(101);
   }

@@ -227,6 +227,10 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
         || reason == ErrorReason.ERROR_REASON_DISK_FULL) {
       return HttpStatus.INSUFFICIENT_STORAGE;
     }
+    // The draft on Idempotency-Key reserves 409 for a request that a later retry would complete.
+    if (reason == ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT) {
+      return HttpStatus.UNPROCESSABLE_ENTITY;
+    }
     return switch (code) {
       case OK -> HttpStatus.OK;
       case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> HttpStatus.BAD_REQUEST;
