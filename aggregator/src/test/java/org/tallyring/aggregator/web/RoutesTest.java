@@ -131,7 +131,8 @@ public final class RoutesTest {
   /** Converts a regex route to a template with names in braces. */
   private static String template(String path) {
     return path.replaceAll("^regex:\\^|\\$$", "")
-        .replaceAll("\\(\\?<(\\w+)>[^)]+\\)", "{$1}")
+        .replaceAll("\\(\\?<(\\w+)>\\[\\^/]\\+\\)", "{$1}")
+        .replaceAll("\\(\\?:.+\\)", "{route}")
         .replace("[^/]+", "{key}");
   }
 }

@@ -16,8 +16,6 @@ final class PathMethods {
   /** Matches Armeria's internal form of {@code {name}}. */
   private static final Pattern PARAMETER = Pattern.compile(":[^/]+");
 
-  private static final String REGEX_PREFIX = "regex:";
-
   private PathMethods() {}
 
   /**
@@ -50,8 +48,8 @@ final class PathMethods {
     if (route.pathType() == RoutePathType.PREFIX) {
       return false;
     }
-    return pattern.startsWith(REGEX_PREFIX)
-        ? path.matches(pattern.substring(REGEX_PREFIX.length()))
+    return route.pathType() == RoutePathType.REGEX
+        ? path.matches(route.paths().get(0))
         : path.matches(PARAMETER.matcher(pattern).replaceAll("[^/]+"));
   }
 }

@@ -57,7 +57,7 @@ public final class EventsResource {
   public static final String CLUSTER_HEADER = "tallyring-cluster-id";
 
   /** The route of Segment's Java SDK, and those of its browser SDK: one letter per kind of call. */
-  public static final String SEGMENT_SDK_ROUTE = "regex:^/v1/(?<route>import/?|[abgipst])$";
+  public static final String SEGMENT_SDK_ROUTE = "regex:^/v1/(?:import/?|[abgipst])$";
 
   private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
 
