@@ -38,7 +38,11 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
   private static final List<CharSequence> EXPOSED =
       List.of(HttpHeaderNames.ETAG, HttpHeaderNames.RETRY_AFTER, EventsResource.CLUSTER_HEADER);
   private static final List<String> BEACON_ROUTES =
-      List.of("/v1/namespaces/{namespace}/events", "/v1/track", "/v1/batch", EventsResource.SEGMENT_SDK_ROUTE);
+      List.of(
+          "/v1/namespaces/{namespace}/events",
+          "/v1/track",
+          "/v1/batch",
+          EventsResource.SEGMENT_SDK_ROUTE);
   private static final long PREFLIGHT_MAX_AGE_SECONDS = Duration.ofMinutes(10).toSeconds();
 
   private final Set<String> allowed;

@@ -77,7 +77,8 @@ final class DescriptionTest {
     List<String> names = new ArrayList<>();
     String key = "";
     // The routes of Segment's SDKs refer to /v1/batch for their parameters.
-    JsonNode source = path.equals("/v1/{route}") ? openApi.at("/paths/~1v1~1batch/post") : operation;
+    JsonNode source =
+        path.equals("/v1/{route}") ? openApi.at("/paths/~1v1~1batch/post") : operation;
     for (JsonNode parameter : source.path("parameters")) {
       JsonNode described = resolve(parameter);
       String name = described.path("name").textValue();

@@ -243,7 +243,9 @@ final class SegmentRestTest {
     assertThat(counted).containsExactly("shop lamp", "blog lamp");
   }
 
-  /** The server's clock shows 2026-01-15T10:30:00Z, and the call's timestamp is at 10:00 of its day. */
+  /**
+   * The server's clock shows 2026-01-15T10:30:00Z, and the call's timestamp is at 10:00 of its day.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -266,10 +268,10 @@ final class SegmentRestTest {
           2026-01-16 | 'sentAt':'2026-01-16T10:30:00Z','context':{'library':{'name':'analytics-java'}}, | | 2026-01-15T10:00:00Z
           """)
   void sentAtCorrectsAWrongClock(
-      String day, @Nullable String ofBatch, @Nullable String ofCall, Instant expected) throws Exception {
+      String day, @Nullable String ofBatch, @Nullable String ofCall, Instant expected)
+      throws Exception {
     String call = track("Clicks", "{'product_id':'lamp'}", day).substring(1);
-    String body =
-        "{%s'batch':[{%s%s]}".formatted(nullToEmpty(ofBatch), nullToEmpty(ofCall), call);
+    String body = "{%s'batch':[{%s%s]}".formatted(nullToEmpty(ofBatch), nullToEmpty(ofCall), call);
 
     secured.running.post(
         "/v1/batch", body.replace('\'', '"'), "authorization", basic("shop:" + token));

@@ -267,9 +267,12 @@ final class JsonObjectReader implements JsonEvents {
   }
 
   private String missing(int index, ColumnRef column) {
-    String advice = index == DELTA || index >= firstOperand ? NumberReader.defaultAdvice(column) : "";
+    String advice =
+        index == DELTA || index >= firstOperand ? NumberReader.defaultAdvice(column) : "";
     if (index == KEY) {
-      advice = "; count such rows with --default %1$s=none, or skip them with --where %1$s!=".formatted(column.text());
+      advice =
+          "; count such rows with --default %1$s=none, or skip them with --where %1$s!="
+              .formatted(column.text());
     }
     return column.text() + ": missing (expected: a string or a number" + advice + ")";
   }

@@ -69,8 +69,12 @@ final class OtherSendersIT {
             HOOK + "shipped=line_items.quantity&event_id_scope=shipped",
             HOOK + "units=-line_items.quantity&event_id_scope=cancelled");
 
-    assertThat(hooks).map(hook -> accepted(hook, order)).containsOnly("{'applied':1,'duplicate':0}");
-    assertThat(hooks).map(hook -> accepted(hook, order)).containsOnly("{'applied':0,'duplicate':1}");
+    assertThat(hooks)
+        .map(hook -> accepted(hook, order))
+        .containsOnly("{'applied':1,'duplicate':0}");
+    assertThat(hooks)
+        .map(hook -> accepted(hook, order))
+        .containsOnly("{'applied':0,'duplicate':1}");
 
     assertThat(List.of(count("units", "lamp"), count("shipped", "lamp"))).containsExactly(0L, 2L);
   }
@@ -106,12 +110,14 @@ final class OtherSendersIT {
     assertThat(accepted(UNITS + "&default=line_items.sku=tip-" + name, order))
         .isEqualTo("{'applied':1,'duplicate':1}");
 
-    assertThat(List.of(count("units", name), count("units", "tip-" + name))).containsExactly(1L, 3L);
+    assertThat(List.of(count("units", name), count("units", "tip-" + name)))
+        .containsExactly(1L, 3L);
   }
 
   @Test
   void aPingIsTheOnlyFormThatIsAccepted() {
-    assertThat(accepted(UNITS, "webhook_id=12")).isEqualTo("{'applied':0,'duplicate':0,'ignored':1}");
+    assertThat(accepted(UNITS, "webhook_id=12"))
+        .isEqualTo("{'applied':0,'duplicate':0,'ignored':1}");
     assertThat(rejected(UNITS, "webhook_id=12&sku=lamp")).startsWith("body: not JSON");
   }
 

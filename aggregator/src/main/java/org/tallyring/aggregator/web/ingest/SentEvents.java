@@ -49,7 +49,8 @@ record SentEvents(
       ByteString id = scoped.get(row).getEventId();
       if (!id.isEmpty()) {
         byte[] within = EventIdRules.within(scope, EventIdRules.format(id.toByteArray()));
-        scoped.set(row, scoped.get(row).toBuilder().setEventId(ByteString.copyFrom(within)).build());
+        scoped.set(
+            row, scoped.get(row).toBuilder().setEventId(ByteString.copyFrom(within)).build());
       } else if (!malformed.containsKey(row)) {
         throw Parameters.bad("event_id_scope", "needs events with an event_id");
       }
