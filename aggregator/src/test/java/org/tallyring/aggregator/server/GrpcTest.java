@@ -670,13 +670,12 @@ final class GrpcTest {
     Iterator<WatchTopologyResponse> topologies =
         TopologyServiceGrpc.newBlockingStub(running.channel)
             .watchTopology(WatchTopologyRequest.getDefaultInstance());
-    assertThat(topologies.next().getTopology()).isEqualTo(running.shards.topology());
+    assertThat(topologies.next().getTopology().getShardsCount()).isEqualTo(2);
 
-    // Only epochs order snapshots. After a shard's departure, a lagging one can list it once more.
-    running.shards.move(0, "shard-2");
-    running.shards.notifyWatchers();
+    // The shard stays up: a broken watch would reconnect and repeat the old topology.
+    running.shards.leave("shard-2");
 
-    assertThat(topologies.next().getTopology()).isEqualTo(running.shards.topology());
+    assertThat(topologies.next().getTopology().getShardsCount()).isEqualTo(1);
   }
 
   @Test

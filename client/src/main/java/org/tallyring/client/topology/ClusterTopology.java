@@ -110,6 +110,11 @@ public final class ClusterTopology {
     return addresses.values();
   }
 
+  /** The addresses of the live shards that another snapshot lacks. */
+  List<String> missingFrom(ClusterTopology other) {
+    return addresses().stream().filter(address -> !other.addresses().contains(address)).toList();
+  }
+
   /** Whether its shard is disconnected from ZooKeeper, so that it is only the last known state. */
   boolean isOutOfTouch() {
     return message.getOutOfTouch();

@@ -39,7 +39,8 @@ import org.tallyring.proto.v1.Topology;
  * grow, so a snapshot with a lower epoch is ignored. Between equal epochs, the feed follows one
  * subscription, the source, so that a lagging server cannot undo a change. Another subscription
  * becomes the source if it is the first to report a higher epoch or a shard's departure, or if the
- * source ends or loses its connection to ZooKeeper.
+ * source ends or loses its connection to ZooKeeper. It cannot while it lists a shard that has just
+ * departed, unless it has a higher epoch.
  *
  * <p><b>Identity.</b> The feed stays with the cluster of its first snapshot, because any cluster
  * can take over the address of a former shard. Only a seed leads it to a new cluster of the same
@@ -69,6 +70,9 @@ public final class TopologyFeed implements AutoCloseable {
 
   /** If all servers report lower epochs for this long, the cluster has been recreated. */
   private static final Duration RECREATED_AFTER = Duration.ofSeconds(2);
+
+  /** A server that still lists a shard this long after its departure has seen it return. */
+  private static final Duration MAX_LAG = Duration.ofSeconds(10);
 
   /**
    * How long all servers may be unreachable before a warning is logged. They may still be starting.
@@ -104,6 +108,9 @@ public final class TopologyFeed implements AutoCloseable {
 
   /** The addresses that were logged as belonging to another cluster. */
   private final Set<String> foreign = new HashSet<>();
+
+  /** The address of each shard that has departed within {@link #MAX_LAG}, once per departure. */
+  private final List<String> justDeparted = new ArrayList<>();
 
   private int nextCandidate;
   private int nextBackup;
@@ -331,13 +338,18 @@ public final class TopologyFeed implements AutoCloseable {
       acceptIfRecreated(from);
     } else if (known != null && offered.isBehind(known)) {
       loop.schedule(() -> acceptIfRecreated(from), RECREATED_AFTER);
-    } else if (known == null
-        || source == null
-        || source == from
-        || known.isBehind(offered)
-        || (!offered.isOutOfTouch() && (reportsDeparture || known.isOutOfTouch()))) {
+    } else if (known == null || source == from || known.isBehind(offered)) {
+      accept(from, offered);
+    } else if (Collections.disjoint(justDeparted, offered.missingFrom(known))
+        && (source == null
+            || (!offered.isOutOfTouch() && (reportsDeparture || known.isOutOfTouch())))) {
       accept(from, offered);
     }
+  }
+
+  private void forgetDeparture(String address) {
+    justDeparted.remove(address);
+    offerOthers();
   }
 
   private void offerOthers() {
@@ -392,6 +404,10 @@ public final class TopologyFeed implements AutoCloseable {
     // Before the calls fail, so that their retries use the new topology.
     listeners.forEach(listener -> listener.accept(topology));
     if (previous != null) {
+      for (String address : previous.missingFrom(topology)) {
+        justDeparted.add(address);
+        loop.schedule(() -> forgetDeparture(address), MAX_LAG);
+      }
       for (String address : topology.failedSince(previous)) {
         // A shard that reports its own departure is responsive, but the calls that it relays may
         // wait on a broken link. It is kept only as the last known server.

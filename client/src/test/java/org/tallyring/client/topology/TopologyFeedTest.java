@@ -202,6 +202,30 @@ final class TopologyFeedTest {
   }
 
   @Test
+  void aLaggingServerDoesNotListADepartedShardAgain() {
+    watchShards();
+    Topology departed = cluster.message().toBuilder().removeShards(0).build();
+
+    cluster.publish(0, departed);
+    loop.advance(Duration.ofSeconds(5));
+    publishAtBackup(departed);
+
+    assertThat(snapshots).extracting(each -> each.shards().size()).containsExactly(3, 2, 2);
+    publishAtBackup(cluster.message());
+    assertThat(latest()).as("its return").isEqualTo(cluster.message());
+  }
+
+  @Test
+  void aShardReturnsAlthoughTheOtherServersSkippedItsDeparture() {
+    watchShards();
+    cluster.publish(0, cluster.message().toBuilder().removeShards(0).build());
+
+    loop.advance(Duration.ofSeconds(11));
+
+    assertThat(latest()).isEqualTo(cluster.message());
+  }
+
+  @Test
   void acceptsTheLowerEpochsOfARecreatedCluster() {
     Topology recreated = cluster.message();
     cluster.move(2, 1);
