@@ -3,6 +3,8 @@ package org.tallyring.shardserver.view;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -78,6 +80,8 @@ final class ScanRun {
   /** A probe without neighbors is only a binary search. */
   private static final int MAX_INLINE_PROBES = Rounds.MAX_CALLS;
 
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
   private final RangeScans shard;
   private final NamespaceDefinition namespace;
   private final long uid;
@@ -91,6 +95,7 @@ final class ScanRun {
   private final ScanMerge merge;
   private final long startNanos = System.nanoTime();
   private final AtomicLong workNanos = new AtomicLong();
+  private final AtomicLong cpuNanos = new AtomicLong();
   private final AtomicInteger scanned = new AtomicInteger();
   private final Queue<Supplier<CompletableFuture<?>>> pending = new ConcurrentLinkedQueue<>();
   private volatile boolean hasStarted;
@@ -151,7 +156,16 @@ final class ScanRun {
     Arrays.setAll(lanes, lane -> next());
     return CompletableFuture.allOf(lanes)
         .whenComplete((done, failure) -> account())
+        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(classified(failure)))
         .thenApply(done -> finish());
+  }
+
+  /** A scan that mostly waited, for a range, a bookie or a thread, may succeed on a retry. */
+  private Throwable classified(Throwable failure) {
+    return Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_DEADLINE
+            && cpuNanos.get() >= SLOW.toNanos()
+        ? ScanLimits.exceeded(TIME_LIMIT.toSeconds() + " s")
+        : failure;
   }
 
   /** Every range can have every label value, so their groups are pinned after the merge. */
@@ -454,10 +468,12 @@ final class ScanRun {
       hasStarted = true;
     }
     long start = System.nanoTime();
+    long startCpu = THREADS.getCurrentThreadCpuTime();
     try {
       work.run();
     } finally {
       workNanos.addAndGet(System.nanoTime() - start);
+      cpuNanos.addAndGet(THREADS.getCurrentThreadCpuTime() - startCpu);
     }
   }
 
@@ -466,7 +482,10 @@ final class ScanRun {
       throw Status.CANCELLED.withDescription("the caller cancelled the query").asRuntimeException();
     }
     if (System.nanoTime() - startNanos > TIME_LIMIT.toNanos()) {
-      throw ScanLimits.exceeded(TIME_LIMIT.toSeconds() + " s");
+      throw Errors.of(
+          Status.Code.DEADLINE_EXCEEDED,
+          ErrorReason.ERROR_REASON_DEADLINE,
+          "the query timed out while it waited for its ranges. Retry it");
     }
   }
 

@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.ProbePosition;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -23,6 +27,7 @@ import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.engine.Scans;
 import org.tallyring.topology.window.Interval;
@@ -141,6 +146,52 @@ final class ScanViewsTest {
     assertThat(others)
         .extracting(each -> each.join().getGroups(0).getPositions(0).getBefore())
         .containsOnly(1L);
+  }
+
+  @Test
+  void onlyAScanThatComputesExceedsTheTimeLimit() {
+    var scan =
+        Objects.requireNonNull(
+            cluster
+                .services(ShardCluster.FIRST)
+                .directMethods()
+                .find(ScanServiceGrpc.getScanMethod()));
+    Deadline deadline = Deadline.after(1, TimeUnit.MINUTES);
+    CompletableFuture<Boolean> computes = new CompletableFuture<>();
+    CompletableFuture<Boolean> timeIsUp = new CompletableFuture<>();
+    // A scan polls for its cancellation while it evaluates a range.
+    BooleanSupplier slowEvaluation =
+        () -> {
+          if (isEvaluating() && computes.complete(true)) {
+            compute(Duration.ofMillis(1_100));
+            timeIsUp.join();
+          }
+          return false;
+        };
+    var computing = scan.start(top().setPlan(PLAN.toBuilder().setRankKeys(false)).build(), deadline, slowEvaluation);
+    computes.join();
+
+    var blockedWriter = cluster.range(ShardCluster.FIRST, 1).read(engine -> timeIsUp.join());
+    var waiting = scan.start(top().setRanges(0, 1).build(), deadline, () -> false);
+    var unused = timeIsUp.completeOnTimeout(true, 8_100, TimeUnit.MILLISECONDS);
+
+    assertThat(blockedWriter.join()).isTrue();
+    assertThat(Stream.of(waiting, computing))
+        .extracting(each -> each.handle((result, failure) -> Errors.reasonOf(failure)).join())
+        .containsExactly(ErrorReason.ERROR_REASON_DEADLINE, ErrorReason.ERROR_REASON_QUERY_LIMIT);
+  }
+
+  private static boolean isEvaluating() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".RangeScan")));
+  }
+
+  private static void compute(Duration cpuTime) {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long end = threads.getCurrentThreadCpuTime() + cpuTime.toNanos();
+    while (threads.getCurrentThreadCpuTime() < end) {
+      Thread.onSpinWait();
+    }
   }
 
   @Test
