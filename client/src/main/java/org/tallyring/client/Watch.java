@@ -15,10 +15,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -44,6 +47,11 @@ final class Watch<R, A> {
   /** Limits the rate of moves while all servers lack ranges. */
   private static final Duration INCOMPLETE_TIMEOUT = Duration.ofSeconds(2);
 
+  /** Covers the reload of a replaced token by the client, and then by the servers. */
+  private static final Duration RENEWAL_TIMEOUT = Credentials.READ_EVERY.multipliedBy(3);
+
+  private static final Logger logger = LoggerFactory.getLogger(Watch.class);
+
   private final Subscription<R, A> subscription;
   private final List<String> servers;
   private final Consumer<A> listener;
@@ -56,6 +64,10 @@ final class Watch<R, A> {
   private final AtomicReference<@Nullable A> newest = new AtomicReference<>();
   private int attempts;
   private int unimplementedCount;
+
+  /** Until when a rejected token is retried. Each message of the stream renews it. */
+  private long renewableUntil;
+
   private @Nullable CancellableContext call;
 
   Watch(
@@ -75,6 +87,7 @@ final class Watch<R, A> {
     this.reachability = reachability;
     this.callbacks = callbacks;
     this.backoff = backoff;
+    renewableUntil = loop.nanoTime();
   }
 
   void start() {
@@ -94,7 +107,9 @@ final class Watch<R, A> {
   }
 
   void fail(TallyringException cause) {
-    ended.completeExceptionally(cause);
+    if (ended.completeExceptionally(cause)) {
+      logger.warn("A watch has ended, and delivers no further results: {}", cause.getMessage());
+    }
     close();
   }
 
@@ -143,6 +158,7 @@ final class Watch<R, A> {
           () -> {
             backoff.reset();
             unimplementedCount = 0;
+            renewableUntil = loop.nanoTime() + RENEWAL_TIMEOUT.toNanos();
           });
       Optional<A> result;
       try {
@@ -196,11 +212,13 @@ final class Watch<R, A> {
 
   private void failed(Throwable failure) {
     // A shard does not serve rankings, but another server may be an aggregator.
-    boolean isShard = Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
+    Status.Code code = Status.fromThrowable(failure).getCode();
+    boolean isShard = code == Status.Code.UNIMPLEMENTED;
     unimplementedCount = isShard ? unimplementedCount + 1 : 0;
     boolean tryNextServer = isShard && unimplementedCount < servers.size();
-    if (!tryNextServer && !ReadCall.isTransient(failure)) {
-      ended.completeExceptionally(
+    boolean renewable = code == Status.Code.UNAUTHENTICATED && loop.nanoTime() - renewableUntil < 0;
+    if (!tryNextServer && !renewable && !ReadCall.isTransient(failure)) {
+      fail(
           TallyringException.definite(
               Errors.reasonOf(Errors.toProto(failure)), ShardChannels.textOf(failure), failure));
     } else {

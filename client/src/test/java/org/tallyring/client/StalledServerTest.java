@@ -3,6 +3,7 @@ package org.tallyring.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -114,6 +115,36 @@ final class StalledServerTest {
     assertThat(results).containsExactly("first", "second");
   }
 
+  @Test
+  void aWatchOutlastsTheReplacementOfItsToken() {
+    var watch = reader.watch(calls.watch(), result -> results.addAll(result.notes()));
+    loop.runAll();
+
+    first.revokeToken();
+    second.revokeToken();
+    loop.advance(Duration.ofSeconds(10));
+    second.rejectsToken = false;
+    loop.advance(Duration.ofSeconds(10));
+
+    assertThat(results).containsExactly("first", "second");
+    assertThat(watch.ended()).isNotDone();
+  }
+
+  @Test
+  void aWatchEndsIfItsTokenIsNotReplaced() {
+    var watch = reader.watch(calls.watch(), result -> {});
+    loop.runAll();
+    first.revokeToken();
+    second.revokeToken();
+
+    var neverAccepted = reader.watch(calls.watch(), result -> {});
+    loop.runAll();
+    assertThat(neverAccepted.ended()).isCompletedExceptionally();
+
+    loop.advance(Duration.ofSeconds(20));
+    assertThat(watch.ended()).isCompletedExceptionally();
+  }
+
   private void readFor(int seconds) {
     var unused =
         reader
@@ -129,6 +160,8 @@ final class StalledServerTest {
     private final Server server;
     private Duration delay = Duration.ZERO;
     private boolean frozen;
+    private boolean rejectsToken;
+    private final List<StreamObserver<QueryResponse>> watchers = new ArrayList<>();
 
     Aggregator(String name) throws IOException {
       response = QueryResponse.newBuilder().addNotes(name).build();
@@ -151,6 +184,12 @@ final class StalledServerTest {
               .build();
     }
 
+    void revokeToken() {
+      rejectsToken = true;
+      watchers.forEach(watcher -> watcher.onError(Status.UNAUTHENTICATED.asException()));
+      watchers.clear();
+    }
+
     void thaw() {
       frozen = false;
       held.forEach(loop::execute);
@@ -169,7 +208,12 @@ final class StalledServerTest {
 
     @Override
     public void watchQuery(QueryRequest request, StreamObserver<QueryResponse> call) {
-      call.onNext(response);
+      if (rejectsToken) {
+        call.onError(Status.UNAUTHENTICATED.asException());
+      } else {
+        watchers.add(call);
+        call.onNext(response);
+      }
     }
   }
 }

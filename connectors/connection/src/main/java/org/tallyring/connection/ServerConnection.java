@@ -9,6 +9,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
@@ -17,6 +18,7 @@ import io.grpc.stub.StreamObserver;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -63,7 +65,7 @@ public final class ServerConnection implements AutoCloseable {
 
   private final HostPort server;
   private final Timeouts timeouts;
-  private final Login login;
+  private final Credentials credentials;
   private final LazyChannel channel;
   private final GrpcWebInterceptor grpcWeb;
 
@@ -73,12 +75,12 @@ public final class ServerConnection implements AutoCloseable {
   private ServerConnection(
       HostPort server,
       Timeouts timeouts,
-      Login login,
+      Credentials credentials,
       LazyChannel channel,
       GrpcWebInterceptor grpcWeb) {
     this.server = server;
     this.timeouts = timeouts;
-    this.login = login;
+    this.credentials = credentials;
     this.channel = channel;
     this.grpcWeb = grpcWeb;
   }
@@ -93,7 +95,7 @@ public final class ServerConnection implements AutoCloseable {
     return new ServerConnection(
         server,
         timeouts,
-        login,
+        credentials,
         new LazyChannel(
             server.toString(), new ChannelCache(address -> builder(address, credentials))),
         new GrpcWebInterceptor(
@@ -133,9 +135,13 @@ public final class ServerConnection implements AutoCloseable {
     awaitConnected(timeouts.connection());
     long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
     while (true) {
+      Optional<String> token = credentials.token();
       try {
         return rpc.apply(withDeadline(stub, timeouts.answer()));
       } catch (StatusRuntimeException e) {
+        if (isRenewed(token, e)) {
+          continue;
+        }
         if (Errors.retryDelayOf(e).isEmpty() || System.nanoTime() - deadline >= 0) {
           throw ErrorAdvice.of(server, e);
         }
@@ -176,11 +182,15 @@ public final class ServerConnection implements AutoCloseable {
     boolean notified = false;
     while (true) {
       Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
+      Optional<String> token = credentials.token();
       ConnectorException failure;
       try {
         awaitConnected(min(max(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
         return rpc.apply(withDeadline(stub, min(max(remaining, Duration.ZERO), timeouts.answer())));
       } catch (StatusRuntimeException e) {
+        if (isRenewed(token, e)) {
+          continue;
+        }
         failure = ErrorAdvice.of(server, e);
         if (!ErrorAdvice.isRetryable(e)) {
           throw failure;
@@ -213,6 +223,7 @@ public final class ServerConnection implements AutoCloseable {
     boolean received = false;
     boolean notified = true;
     while (true) {
+      Optional<String> token = credentials.token();
       ConnectorException failure;
       try {
         awaitConnected(timeouts.connection());
@@ -224,6 +235,9 @@ public final class ServerConnection implements AutoCloseable {
         }
         return;
       } catch (StatusRuntimeException e) {
+        if (isRenewed(token, e)) {
+          continue;
+        }
         failure = ErrorAdvice.of(server, e);
         if (!ErrorAdvice.isRetryable(e)) {
           throw failure;
@@ -266,6 +280,18 @@ public final class ServerConnection implements AutoCloseable {
     return new Exchange<>(server, rpc);
   }
 
+  /**
+   * Whether the server rejected a token that its file has since replaced. The file is not reloaded
+   * sooner, because the server may not know the new token yet.
+   */
+  private boolean isRenewed(Optional<String> sent, StatusRuntimeException failure) {
+    if (failure.getStatus().getCode() != Status.Code.UNAUTHENTICATED) {
+      return false;
+    }
+    credentials.reload();
+    return !credentials.token().equals(sent);
+  }
+
   private static <S extends AbstractBlockingStub<S>> S withDeadline(S stub, Duration limit) {
     return stub.withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
@@ -287,7 +313,7 @@ public final class ServerConnection implements AutoCloseable {
           throw reason;
         }
         if (System.nanoTime() - startNanos >= STARTUP_GRACE.toNanos()) {
-          throw ErrorAdvice.notTallyring(server, login.encrypted(), certificateError(channel));
+          throw ErrorAdvice.notTallyring(server, credentials.isEncrypted(), certificateError(channel));
         }
         // The server may have started listening between the attempt and the diagnosis.
         pause(RETRY_DELAY);
