@@ -18,7 +18,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.recording.Labels;
 import org.tallyring.client.recording.Row;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.topology.name.EventIdRules;
 
 /**
@@ -49,6 +51,7 @@ public final class Increment {
   private final boolean isValue;
   private final SortedMap<String, Number> amounts;
   private final double sampleWeight;
+  private final List<MetricDefinition> assumed;
 
   private Increment(Builder builder, byte[] key) {
     amounts =
@@ -66,6 +69,7 @@ public final class Increment {
     eventId = builder.eventId;
     labels = builder.labels;
     sampleWeight = builder.sampleWeight;
+    assumed = builder.assumed;
   }
 
   /** Creates an increment of 1 without an event time. */
@@ -160,6 +164,7 @@ public final class Increment {
               Row.Kind.AMOUNT,
               null,
               sampleWeight,
+              conversion(amount.getKey()),
               row);
     }
     return row != null
@@ -176,7 +181,17 @@ public final class Increment {
             isValue ? Row.Kind.VALUE : Row.Kind.DELTA,
             null,
             sampleWeight,
+            conversion(metric),
             null);
+  }
+
+  private int conversion(String name) {
+    for (MetricDefinition definition : assumed) {
+      if (definition.getName().equals(name)) {
+        return Decimals.conversion(definition);
+      }
+    }
+    return 0;
   }
 
   /**
@@ -324,6 +339,7 @@ public final class Increment {
     private byte @Nullable [] eventId;
     private Labels labels = Labels.NONE;
     private boolean isValue;
+    private List<MetricDefinition> assumed = List.of();
     private @Nullable SortedMap<String, Number> amounts;
 
     private Builder(String metric, byte[] key) {
@@ -378,6 +394,16 @@ public final class Increment {
     /** Adds an amount as in REST; see {@link #delta(BigDecimal)}. */
     public Builder amount(String metric, BigDecimal amount) {
       return put(metric, Objects.requireNonNull(amount, "amount"));
+    }
+
+    /**
+     * Names the definitions by which the caller computed minor units. If a metric has another
+     * scale, rounding or kind of value, the increment fails with METRIC_NOT_FOUND, which stops a
+     * {@link SourceRecorder}.
+     */
+    public Builder assuming(List<MetricDefinition> metrics) {
+      assumed = List.copyOf(metrics);
+      return this;
     }
 
     private Builder put(String name, Number amount) {

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.Increment;
+import org.tallyring.client.MetricOptions;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.kafka.PartitionProgress;
 import org.tallyring.kafka.TopicReader;
@@ -361,6 +362,28 @@ abstract class TopicCases {
     assertThat(units.stdout()).isEqualTo("counted 200, left out 1\n");
     assertThat(readers.values())
         .noneMatch(reader -> reader.stderr().contains("already used with another"));
+  }
+
+  @Test
+  void aReaderStopsAtAnotherScaleAndSkipsNothing() {
+    createTopic("rescaled", 1);
+    send("rescaled", 0, 10, TopicCases::order);
+    String[] options = {"--group", "rescaled", "--metric", "units", "--delta", "qty"};
+    TallyProcess stale = command("rescaled", "rescaled", options);
+    awaitCommitted("rescaled", "rescaled", 10);
+    try (TallyringClient client = TallyringClient.builder().servers(cluster().address()).build()) {
+      client.namespaces().createMetric("rescaled", "other");
+      client.namespaces().deleteMetric("rescaled", "units");
+      client.namespaces().createMetric("rescaled", "units", MetricOptions.defaults().scale(2));
+    }
+
+    send("rescaled", 0, 5, TopicCases::order);
+
+    assertThat(stale.awaitExit(TIMEOUT)).isOne();
+    assertThat(stale.stderr()).contains("metric units now has another scale");
+    TallyProcess restarted = command("rescaled", "rescaled", options);
+    awaitTotal("rescaled", "units", 1_500);
+    restarted.terminate();
   }
 
   @Test

@@ -29,6 +29,10 @@ final class Columns {
 
   private final boolean timed;
   private final List<String> metrics = new ArrayList<>(1);
+
+  /** The {@link Row#conversion} of each metric; empty while no row has one. */
+  private int[] conversions = NO_INTS;
+
   private final KeyColumn keys;
   private int rows;
 
@@ -108,6 +112,7 @@ final class Columns {
         && !isJoined(row + 1)
         && time(row) == other.time()
         && metric(row).equals(other.metric())
+        && (other.conversion() == 0 || other.conversion() == conversion(other.metric()))
         && keys.has(row, other.key());
   }
 
@@ -181,14 +186,30 @@ final class Columns {
     rows++;
   }
 
-  /** Sets the user, labels, kind and quota of the last row. */
+  /** Sets the user, labels, kind, quota and conversion of the last row. */
   void complete(Row row) {
+    if (row.conversion() != 0 && conversion(row.metric()) == 0) {
+      conversions = Arrays.copyOf(conversions, metrics.size());
+      conversions[metrics.indexOf(row.metric())] = row.conversion();
+    }
     setUser(row.user(), 0, row.user().length);
     setLabels(row.labels());
     if (row.kind() != Row.Kind.DELTA || row.quota() != null || row.weight() != 1) {
       amounts = amounts == null ? new AmountColumn() : amounts;
       amounts.set(rows - 1, row.kind(), row.quota(), row.weight());
     }
+  }
+
+  /** Whether an amount of the row relies on another definition of its metric than the batch. */
+  boolean conflictsWith(Row row) {
+    int known = row.conversion() == 0 ? 0 : conversion(row.metric());
+    return (known != 0 && known != row.conversion())
+        || (row.next() != null && conflictsWith(row.next()));
+  }
+
+  private int conversion(String metric) {
+    int index = metrics.indexOf(metric);
+    return index >= 0 && index < conversions.length ? conversions[index] : 0;
   }
 
   /** Makes the last row a further amount of the previous row's increment. */
@@ -386,6 +407,9 @@ final class Columns {
     if (metricIndexes.length > 0) {
       batch.uint32s(RecordBatch.METRIC_INDEXES_FIELD_NUMBER, metricIndexes, rows, 0);
     }
+    if (conversions.length > 0) {
+      batch.uint32s(RecordBatch.CONVERSIONS_FIELD_NUMBER, conversions, metrics.size(), 0);
+    }
     if (amounts != null) {
       amounts.writeTo(batch, this::delta, rows);
     } else if (deltas.length > 0) {
@@ -468,6 +492,7 @@ final class Columns {
               kind(i),
               quota(i),
               weight(i),
+              conversion(metric(i)),
               isJoined(i + 1) ? all[i + 1] : null);
       userEnd -= user.length;
       idEnd -= idLength;

@@ -95,6 +95,7 @@ final class Intake {
         && (open.isTimed() != timed
             || open.hasQuotas() != (row.quota() != null)
             || !open.canAppend(location)
+            || open.conflictsWith(row)
             || !fitsAge(recordedAt))) {
       seal();
       open = null;

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -20,7 +21,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
  */
 public final class MetricCatalog {
 
-  /** A metric can be recreated with another scale, so a scale is not trusted for longer. */
+  /** A metric can be recreated with another scale. Its rows are rejected until the next lookup. */
   static final Duration MAX_AGE = Duration.ofSeconds(10);
 
   /**
@@ -83,7 +84,7 @@ public final class MetricCatalog {
     }
     MetricDefinition metric = known.metrics.definition(row.metric());
     return metric != null && (metric.hasMax() || metric.hasMin()) && isFresh(known)
-        ? row.withKind(metric.hasMax() ? Row.Kind.MAX_VALUE : Row.Kind.MIN_VALUE)
+        ? row.withKind(metric.hasMax() ? Row.Kind.MAX_VALUE : Row.Kind.MIN_VALUE, Decimals.conversion(metric))
         : row;
   }
 
@@ -139,6 +140,15 @@ public final class MetricCatalog {
       refreshInBackground();
     }
     return age <= MAX_AGE.toNanos();
+  }
+
+  /** Makes rows that need a definition wait for a lookup, because a shard has rejected a metric. */
+  void expire() {
+    Snapshot known = snapshot;
+    if (known != null && isFresh(known)) {
+      snapshot = new Snapshot(known.requestedAt - MAX_AGE.toNanos() - 1, known.metrics, known.error);
+    }
+    refreshInBackground();
   }
 
   void refreshInBackground() {

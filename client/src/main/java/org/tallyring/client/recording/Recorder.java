@@ -74,7 +74,7 @@ public final class Recorder {
             settings.onFailure(),
             counts,
             () -> withLanes(Lanes::delivered),
-            catalog::refreshInBackground);
+            catalog::expire);
     backlog = new Backlog(catalog, results, loop, () -> lanes);
     newLanes =
         first -> new Lanes(first, settings, feed, channels, loop, budget, results, counts, random);

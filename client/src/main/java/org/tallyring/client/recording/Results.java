@@ -249,10 +249,13 @@ final class Results {
     List<Row> rows = columns.toRows();
     @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
     int failedRows = 0;
-    boolean unknownMetric = false;
     for (int row = 0; row < columns.rows(); row++) {
       if (isSelected.test(row) && !batch.reported.get(row)) {
         TallyringException cause = causes.apply(row);
+        if (cause.reason() == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND) {
+          // Before the report, so that the caller's next increment uses the new definition.
+          onUnknownMetric.run();
+        }
         if (!columns.isJoined(row)) {
           report(
               rows.get(row).toIncrement(),
@@ -261,12 +264,8 @@ final class Results {
               cause);
         }
         batch.reported.set(row);
-        unknownMetric |= cause.reason() == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND;
         failedRows++;
       }
-    }
-    if (unknownMetric) {
-      onUnknownMetric.run();
     }
     if (failedRows == columns.rows()) {
       batch.settled.complete(null);

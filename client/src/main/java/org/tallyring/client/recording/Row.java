@@ -17,6 +17,7 @@ import org.tallyring.proto.v1.ErrorReason;
  * @param eventId null for none
  * @param kind the meaning of {@code delta} and {@code decimalDelta}
  * @param weight the sample weight, by which {@code delta} is not multiplied yet
+ * @param conversion identifies the definition that the row relies on; 0 for none
  * @param next the next amount of the same event, which has no event id; null for none
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared, and copies would be slow.
@@ -32,6 +33,7 @@ public record Row(
     Kind kind,
     @Nullable RowQuota quota,
     double weight,
+    int conversion,
     @Nullable Row next) {
 
   /** The meaning of a row's number. */
@@ -71,7 +73,7 @@ public record Row(
       long time,
       byte @Nullable [] eventId,
       Labels labels) {
-    this(metric, key, user, delta, decimalDelta, time, eventId, labels, Kind.DELTA, null, 1, null);
+    this(metric, key, user, delta, decimalDelta, time, eventId, labels, Kind.DELTA, null, 1, 0, null);
   }
 
   /** Creates an increment of 1 without further fields. */
@@ -81,36 +83,27 @@ public record Row(
 
   /** Returns a copy with a delta in minor units. */
   public Row withDelta(long minorUnits) {
-    return new Row(
-        metric, key, user, minorUnits, null, time, eventId, labels, kind, quota, weight, next);
+    return with(minorUnits, null, kind, quota, conversion, next);
   }
 
-  Row withKind(Kind other) {
-    return new Row(
-        metric, key, user, delta, decimalDelta, time, eventId, labels, other, quota, weight, next);
+  Row withKind(Kind other, int relied) {
+    return with(delta, decimalDelta, other, quota, conversion == 0 ? relied : conversion, next);
   }
 
   /** Returns a copy with a quota. */
   public Row withQuota(RowQuota limit) {
-    return new Row(
-        metric, key, user, delta, decimalDelta, time, eventId, labels, kind, limit, weight, next);
+    return with(delta, decimalDelta, kind, limit, conversion, next);
   }
 
   /** Returns a copy whose amounts are all negated. They must be in minor units. */
   public Row negated() {
+    return with(-delta, null, kind, quota, conversion, next == null ? null : next.negated());
+  }
+
+  private Row with(
+      long units, @Nullable BigDecimal decimal, Kind as, @Nullable RowQuota limit, int relied, @Nullable Row rest) {
     return new Row(
-        metric,
-        key,
-        user,
-        -delta,
-        null,
-        time,
-        eventId,
-        labels,
-        kind,
-        quota,
-        weight,
-        next == null ? null : next.negated());
+        metric, key, user, units, decimal, time, eventId, labels, as, limit, weight, relied, rest);
   }
 
   /** Rejects an invalid weight, or one whose product with the delta cannot be counted. */

@@ -84,6 +84,7 @@ public final class RowResolver {
                 kind,
                 amount.quota() == null ? null : amount.quota().inMinorUnits(metric.getScale()),
                 row.weight(),
+                amount.conversion() == 0 ? Decimals.conversion(metric) : amount.conversion(),
                 resolved);
         if (row.weight() != 1) {
           resolved.checkWeight();
@@ -103,6 +104,7 @@ public final class RowResolver {
         resolved == null ? Row.Kind.SKIPPED : first.kind(),
         first.quota(),
         row.weight(),
+        first.conversion(),
         resolved == null ? null : first.next());
   }
 

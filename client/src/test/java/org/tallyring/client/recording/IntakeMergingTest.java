@@ -63,7 +63,7 @@ class IntakeMergingTest {
     for (long value : values) {
       Row row =
           new Row(metric, new byte[] {'a'}, Row.NO_USER, value, null, time, null, Labels.NONE)
-              .withKind(Row.Kind.VALUE);
+              .withKind(Row.Kind.VALUE, 0);
       intake.append(Objects.requireNonNull(catalog.resolve(row)), 1, 1, null, null, Intake.NOW);
     }
     intake.seal();

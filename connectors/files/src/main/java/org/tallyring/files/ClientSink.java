@@ -51,7 +51,7 @@ final class ClientSink implements IncrementSink {
   private final Set<String> warnedMetrics = new HashSet<>();
 
   /** Opened on the first row, because the namespace may be created with its first metric. */
-  private @Nullable SourceRecorder recorder;
+  private volatile @Nullable SourceRecorder recorder;
 
   private final LongSummaryStatistics times = new LongSummaryStatistics();
 
@@ -115,7 +115,7 @@ final class ClientSink implements IncrementSink {
     beforeRecord.accept(row);
     Long time = row.timeMillis();
     Increment increment =
-        position == null ? Increments.of(row, null) : position.increment(row, metrics);
+        position == null ? Increments.of(row, metrics, null) : position.increment(row, metrics);
     boolean suspicious =
         (time != null && time > clock.millis()) || Math.abs(row.delta()) > SUSPICIOUS_DELTA;
     if (suspicious && suspects.size() < MAX_SUSPECTS) {
@@ -156,9 +156,10 @@ final class ClientSink implements IncrementSink {
   }
 
   /** Whether a failure is not specific to the increment, so that all others would fail too. */
-  private static boolean isFatal(TallyringException cause) {
+  private boolean isFatal(TallyringException cause) {
     return cause.isRetryable()
         || cause.isInDoubt()
+        || (recorder != null && recorder.failure().isPresent())
         || cause.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT;
   }
 

@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import com.google.common.collect.Lists;
 import java.math.BigDecimal;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
@@ -17,7 +18,7 @@ final class Increments {
    *
    * @param defaultTimeMillis the event time if the row has none; null for the current time
    */
-  static Increment of(InputRow row, @Nullable Long defaultTimeMillis) {
+  static Increment of(InputRow row, NamespaceMetrics metrics, @Nullable Long defaultTimeMillis) {
     InputRow.Amount first = row.amounts().get(0);
     Increment.Builder builder;
     if (row.amounts().size() > 1) {
@@ -36,6 +37,7 @@ final class Increments {
       builder.eventId(row.eventId());
     }
     row.labels().forEach(builder::label);
+    builder.assuming(Lists.transform(row.amounts(), each -> metrics.definition(each.metric())));
     return builder.user(row.user()).sampleWeight(row.sampleWeight()).build();
   }
 

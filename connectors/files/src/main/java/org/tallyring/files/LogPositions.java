@@ -36,7 +36,7 @@ final class LogPositions {
       boolean isDated =
           row.timeMillis() == null
               && row.amounts().stream().allMatch(each -> metrics.sumsMinutes(each.metric()));
-      return Increments.of(row, isDated ? began : null);
+      return Increments.of(row, metrics, isDated ? began : null);
     }
   }
 

@@ -94,7 +94,7 @@ public final class MessageReader {
     }
     rows.forEach(row -> spellings.add(row.labels()));
     return rows.stream()
-        .map(row -> Increments.of(row, timeMillis < 0 ? null : timeMillis))
+        .map(row -> Increments.of(row, metrics, timeMillis < 0 ? null : timeMillis))
         .toList();
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.tallyring.proto.internal.v1.RequestContext;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.EventLabels;
@@ -300,6 +301,10 @@ final class RowBatches {
             .skip(1)
             .forEach(labels -> batch.addLabelSets(LabelSet.newBuilder().putAllLabels(labels)));
         batch.addAllLabelSetIndexes(labelSetIndexes);
+      }
+      // The owner of the range may know a later definition than this shard.
+      for (String name : metrics.keySet()) {
+        batch.addConversions(Namespaces.metric(namespace, name).map(Decimals::conversion).orElse(0));
       }
       batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys.toByteArray()));
       return new RangeBatch(part, ReceivedBatch.of(batch.build()), increments, rows);

@@ -174,6 +174,26 @@ final class RequestRetryTest {
     createMetric(MetricDefinition.newBuilder().setName("revenue").setScale(2));
   }
 
+  @Test
+  void anOwnerRejectsAmountsThatALaggingShardConvertedWithAnotherScale() {
+    startWithRevenue();
+    cluster.followViews(SECOND);
+    var admin = AdminServiceGrpc.newBlockingStub(cluster.channel(SECOND));
+    admin.deleteMetric(
+        DeleteMetricRequest.newBuilder().setNamespace("default").setMetric("revenue").build());
+    admin.createMetric(
+        CreateMetricRequest.newBuilder()
+            .setNamespace("default")
+            .setMetric(MetricDefinition.newBuilder().setName("revenue").setScale(4))
+            .build());
+
+    assertThat(record(request(1, increment("revenue", 2, 8), increment("clicks", 2, 1))))
+        .containsExactly("METRIC_NOT_FOUND", "APPLIED");
+    cluster.tell();
+    assertThat(record(request(2, increment("revenue", 2, 8)))).containsExactly("APPLIED");
+    assertThat(count("revenue", 2)).isEqualTo(80_000);
+  }
+
   private void deleteRevenue() {
     AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
         .deleteMetric(

@@ -97,7 +97,7 @@ final class EventSender {
       return false;
     }
     sendBefore(row);
-    held.add(new Amount(row, units.getAsLong()));
+    held.add(new Amount(row, units.getAsLong(), metric));
     return true;
   }
 

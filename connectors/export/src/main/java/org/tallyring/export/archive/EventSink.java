@@ -2,12 +2,13 @@ package org.tallyring.export.archive;
 
 import java.util.List;
 import org.tallyring.proto.internal.v1.ArchivedChange;
+import org.tallyring.proto.v1.MetricDefinition;
 
 /** Counts the events of a replay in its target, each once by its position in the archive. */
 interface EventSink extends AutoCloseable {
 
   /** A row, and its amount in the minor units of the target's metric. */
-  record Amount(ArchivedRow row, long units) {}
+  record Amount(ArchivedRow row, long units, MetricDefinition metric) {}
 
   /** Sends the amounts of one event. Positions must increase. */
   void send(List<Amount> event, long position, boolean withId);

@@ -63,6 +63,7 @@ final class RecountSink implements EventSink {
       }
     }
     event.user(row.user()).eventTime(row.eventTime()).sampleWeight(row.sampleWeight());
+    event.assuming(amounts.stream().map(Amount::metric).toList());
     if (withId) {
       event.eventId(row.eventId());
     }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.recording.SourceOrigins;
 import org.tallyring.proto.v1.LabelSet;
@@ -53,6 +54,9 @@ final class RecoveredBatchBuilder {
     boolean isValue = row.kind().equals(CountedRow.VALUE);
     byte[] id = withId && !isJoined ? EventIdRules.parse(row.eventId()) : null;
     events.set(rows(), !isJoined);
+    if (!metrics.containsKey(row.metric())) {
+      batch.addConversions(Decimals.conversion(amount.metric()));
+    }
     batch
         .addKeyLengths(append(keys, row.key().getBytes(StandardCharsets.UTF_8)))
         .addUserLengths(append(users, row.user().getBytes(StandardCharsets.UTF_8)))

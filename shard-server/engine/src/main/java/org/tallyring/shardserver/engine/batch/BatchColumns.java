@@ -57,6 +57,7 @@ public final class BatchColumns {
   final LongColumn positionOffsets = new LongColumn();
 
   final IntColumn positionOrdinals = new IntColumn();
+  final IntColumn conversions = new IntColumn();
   final LongColumn values = new LongColumn();
 
   /** The bits of each row's sample weight. */
@@ -176,6 +177,7 @@ public final class BatchColumns {
     sourceIndexes.clear();
     positionOffsets.clear();
     positionOrdinals.clear();
+    conversions.clear();
     values.clear();
     sampleWeights.clear();
     quotaIndexes.clear();

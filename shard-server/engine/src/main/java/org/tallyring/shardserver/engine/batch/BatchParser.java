@@ -130,6 +130,9 @@ final class BatchParser {
       case RecordBatch.SAMPLE_WEIGHTS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
           columns.sampleWeights.add(input.readFixed64());
       case RecordBatch.SAMPLE_WEIGHTS_FIELD_NUMBER << 3 | BYTES -> readSampleWeights(input);
+      case RecordBatch.CONVERSIONS_FIELD_NUMBER << 3 | BYTES,
+          RecordBatch.CONVERSIONS_FIELD_NUMBER << 3 | VARINT ->
+          columns.conversions.read(input, tag, bytes);
       default -> skipField(input, tag);
     }
   }

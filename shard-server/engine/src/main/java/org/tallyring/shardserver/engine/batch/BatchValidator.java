@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -83,6 +84,12 @@ public final class BatchValidator {
       return structural;
     }
     List<RowViolation> rows = rowViolations(columns, namespace, nowMillis);
+    for (RowViolation row : rows) {
+      // A source would skip a rejected row for good, although a new reader can count it.
+      if (!columns.sourceParts().isEmpty() && isRedefined(columns, columns.metricIndex(row.row()))) {
+        return BatchViolation.of(row.reason(), "conversions", row.message());
+      }
+    }
     return rows.isEmpty() ? null : BatchViolation.of(rows);
   }
 
@@ -146,7 +153,7 @@ public final class BatchValidator {
       MetricDefinition metric = batchMetrics[index];
       RowViolation violation =
           metric == null
-              ? unknownMetric(row, columns.metric(index))
+              ? unknownMetric(row, columns, index)
               : keyViolation(columns, start, row, violations);
       if (violation == null && metric != null) {
         violation = AmountRules.violation(columns, row, metric, namespace, nowMillis);
@@ -192,13 +199,20 @@ public final class BatchValidator {
     }
   }
 
-  /** The definition of each of the batch's metrics, or null for an unknown metric. */
+  /** The definition of each of the batch's metrics, or null if it is unknown or redefined. */
   private @Nullable MetricDefinition[] metrics(BatchColumns columns) {
     @Nullable MetricDefinition[] found = new MetricDefinition[columns.metricCount()];
     for (int i = 0; i < found.length; i++) {
-      found[i] = metrics.get(columns.metric(i));
+      found[i] = isRedefined(columns, i) ? null : metrics.get(columns.metric(i));
     }
     return found;
+  }
+
+  /** Whether the producer converted the amounts of a metric by another definition of it. */
+  private boolean isRedefined(BatchColumns columns, int index) {
+    MetricDefinition metric = metrics.get(columns.metric(index));
+    int assumed = index < columns.conversions.size() ? columns.conversions.get(index) : 0;
+    return metric != null && assumed != 0 && assumed != Decimals.conversion(metric);
   }
 
   /**
@@ -223,12 +237,15 @@ public final class BatchValidator {
     return valid;
   }
 
-  private static RowViolation unknownMetric(int row, String metric) {
+  private RowViolation unknownMetric(int row, BatchColumns columns, int index) {
+    String metric = columns.metric(index);
     return violation(
         row,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
         "metric",
-        "metric: " + metric + " (expected: a metric of the namespace)");
+        isRedefined(columns, index)
+            ? "metric " + metric + " now has another scale, rounding or strategy. Record the amount again, or restart its import"
+            : "metric: " + metric + " (expected: a metric of the namespace)");
   }
 
   /**
