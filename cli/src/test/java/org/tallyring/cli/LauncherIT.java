@@ -76,6 +76,29 @@ final class LauncherIT {
   }
 
   @Test
+  void capsTheYoungGenerationOfALargeHeapInAContainer() throws Exception {
+    String cap = "-XX:MaxNewSize=192m";
+    write("cgroup/cpu.max", "250000 100000\n");
+    write("meminfo", "MemTotal:       16777216 kB\nMemFree:            1024 kB\n");
+    // 65% of 3 GiB is less than 2 GiB.
+    write("cgroup/memory.max", (3L << 30) + "\n");
+    assertThat(launchShard("TALLY_HEAP", "")).doesNotContain("MaxNewSize");
+    assertThat(launchShard("TALLY_HEAP", "2g")).contains(cap);
+    write("cgroup/memory.max", "max\n");
+    assertThat(launchShard("TALLY_HEAP", "")).contains(cap);
+    write("cgroup/memory.max", (4L << 30) + "\n");
+    assertThat(launchShard("TALLY_HEAP", "")).contains("-XX:MaxRAMPercentage=65", cap);
+    assertThat(launchShard("TALLY_HEAP", "1g")).doesNotContain("MaxNewSize");
+    assertThat(launchShard("TALLY_JAVA_OPTS", "-Xmx4g")).doesNotContain("MaxNewSize");
+
+    Files.delete(directory.resolve("cgroup/memory.max"));
+    write("cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+    assertThat(launchShard("TALLY_HEAP", "")).contains(cap);
+    write("meminfo", "MemTotal:        2097152 kB\n");
+    assertThat(launchShard("TALLY_HEAP", "")).doesNotContain("MaxNewSize");
+  }
+
+  @Test
   void eachJavaVersionGetsOnlyTheFlagsThatItSupports() throws Exception {
     String sampling = "-XX:PerfDataSamplingInterval";
     String unsafe = "--sun-misc-unsafe-memory-access=allow";
@@ -94,7 +117,10 @@ final class LauncherIT {
     write("java/release", "JAVA_VERSION=\"" + java + "\"\n");
     write("tally.jar", "");
     write("lib/any.jar", "");
-    String script = Files.readString(Path.of("../deploy/bin/tally"));
+    String script =
+        Files.readString(Path.of("../deploy/bin/tally"))
+            .replace("/sys/fs/cgroup", directory.resolve("cgroup").toString())
+            .replace("/proc/meminfo", directory.resolve("meminfo").toString());
     ProcessBuilder shard =
         new ProcessBuilder("sh", write("bin/tally", script).toString(), "shard-server");
     shard.environment().keySet().removeIf(name -> name.startsWith("TALLY_"));
