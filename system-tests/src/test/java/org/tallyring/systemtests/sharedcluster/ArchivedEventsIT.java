@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -37,6 +38,10 @@ final class ArchivedEventsIT {
   /** An import would trim and normalize it. */
   private static final String ODD_KEY = " e\u0301 ";
 
+  /** What the commits of 0.9.0 lack. */
+  private static final List<String> NEW_FIELDS =
+      List.of("deletions_file", "hashes", "prefix_length");
+
   @RegisterExtension static final Processes processes = new Processes();
 
   private final Standalone cluster = Standalone.shared(processes);
@@ -53,6 +58,7 @@ final class ArchivedEventsIT {
   void closeCluster() {
     try (cluster) {
       shop.attempt("export --events --retain 0s --to " + archive);
+      cluster.tally().run("snapshot", "delete", shop.name());
     }
   }
 
@@ -134,6 +140,76 @@ final class ArchivedEventsIT {
         .asString()
         .contains("revenue\tdelta\t3.00");
     assertThat(shop.attempt("replay " + archive).stderr()).contains("another namespace");
+  }
+
+  @Test
+  void deletedKeysAreOnlyInFilesThatCanBeErased() throws IOException {
+    recordAndDeleteAfterASnapshot();
+    assertThat(filesThatNameErika()).isNotEmpty().allMatch(file -> file.startsWith("_deletions"));
+    recover().assertSuccess();
+    assertThat(cartsOf(shop)).containsExactly(0L, 0L, 2L);
+
+    MoreFiles.deleteRecursively(archive.resolve("_deletions"));
+    assertThat(filesThatNameErika()).isEmpty();
+    copy.run("replay --create " + archive);
+    assertThat(cartsOf(copy)).containsExactly(0L, 0L, 2L);
+    Tally.Outcome incomplete = recover();
+    assertThat(incomplete.stderr()).contains("no longer names all keys");
+    assertThat(incomplete.exitCode()).isEqualTo(3);
+    assertThat(cartsOf(shop)).as("only what the snapshot has").containsExactly(7L, 1L, 2L);
+  }
+
+  @Test
+  void replaysTheDeletionsOfEarlierReleases() throws IOException {
+    recordAndDeleteAfterASnapshot();
+    ObjectMapper json = new ObjectMapper();
+    for (Path file : MoreFiles.listFiles(archive.resolve("_deletions"))) {
+      ObjectNode commit = (ObjectNode) json.readTree(file.toFile());
+      commit.findParents("hashes").forEach(change -> ((ObjectNode) change).remove(NEW_FIELDS));
+      String name = "_commits/%010d.json".formatted(commit.get("number").asLong());
+      json.writeValue(archive.resolve(name).toFile(), commit.without(NEW_FIELDS));
+      Files.delete(file);
+    }
+
+    copy.run("replay --create " + archive);
+    assertThat(cartsOf(copy)).containsExactly(0L, 0L, 2L);
+    assertThat(recover().stderr()).doesNotContain("no longer names");
+    assertThat(cartsOf(shop)).containsExactly(0L, 0L, 2L);
+  }
+
+  private void recordAndDeleteAfterASnapshot() {
+    String erika =
+        "{'key':'erika@mail.example','metric':'cart','delta':7}{'key':'erika/2','metric':'cart'}";
+    export();
+    shop.record(erika);
+    shop.run("snapshot create " + shop.name());
+    shop.record(erika + "{'key':'erika','metric':'cart','delta':2}");
+    shop.run("key delete erika@mail.example --yes");
+    shop.run("key delete --prefix erika/ --yes");
+    export();
+  }
+
+  private Tally.Outcome recover() {
+    shop.run("snapshot restore --replace " + shop.name());
+    return shop.attempt("replay " + archive);
+  }
+
+  private List<Long> cartsOf(Tenant tenant) {
+    List<String> keys = List.of("erika@mail.example", "erika/2", "erika");
+    Map<String, Long> counts = cluster.api().counts(tenant.name(), "cart", keys);
+    return keys.stream().map(counts::get).toList();
+  }
+
+  private List<Path> filesThatNameErika() throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(archive)) {
+      for (Path file : files.filter(each -> each.toString().endsWith(".json")).toList()) {
+        if (Files.readString(file).contains("erika")) {
+          found.add(archive.relativize(file));
+        }
+      }
+    }
+    return found;
   }
 
   @Test

@@ -25,10 +25,16 @@ import org.tallyring.storage.ObjectStore;
  * <p>A data file is staged under a name that readers skip, then its commit is created, and then it
  * is published. Only one writer can create a commit, and any later one finishes the publication
  * with the same bytes. So a plain reader never sees a row twice.
+ *
+ * <p>Commits must be kept, so they have only hashes of deleted keys. The keys are in separate
+ * files, which a replay needs only to delete them from its target.
  */
 public final class Archive {
 
-  static final int VERSION = 1;
+  private static final int VERSION = 1;
+
+  /** Releases up to 0.9.0 must reject such a commit, or they would replay the deleted keys. */
+  private static final int VERSION_WITH_HASHES = 2;
 
   // The kinds of changes.
   static final String DELETE_KEYS = "delete_keys";
@@ -39,6 +45,7 @@ public final class Archive {
   static final String GAP = "gap";
 
   private static final String COMMITS = "_commits/";
+  static final String DELETIONS = "_deletions/";
   private static final String PENDING = "_pending/";
   private static final DateTimeFormatter PARTITION =
       DateTimeFormatter.ofPattern("'date='uuuu-MM-dd'/hour='HH", Locale.ROOT)
@@ -111,9 +118,9 @@ public final class Archive {
     return String.format(Locale.ROOT, "%s%010d.json", COMMITS, number);
   }
 
+  /** Reads a commit. Its deletions have their hashes, and their keys unless those were erased. */
   ArchiveCommit read(long number) throws IOException {
     String file = store.describe(name(number));
-    ArchiveCommit.Builder commit = ArchiveCommit.newBuilder();
     byte[] json =
         store
             .read(name(number))
@@ -121,22 +128,33 @@ public final class Archive {
                 () ->
                     ConnectorException.failed(
                         file + " is missing. Restore it from a copy of the archive"));
-    try {
-      JsonFormat.parser()
-          .ignoringUnknownFields()
-          .merge(new String(json, StandardCharsets.UTF_8), commit);
-    } catch (InvalidProtocolBufferException malformed) {
-      throw ConnectorException.failed(
-          file + " is damaged. Restore it from a copy of the archive", malformed);
-    }
-    if (commit.getVersion() != VERSION) {
+    ArchiveCommit.Builder commit = parse(name(number), json);
+    if (commit.getVersion() != VERSION && commit.getVersion() != VERSION_WITH_HASHES) {
       throw ConnectorException.failed(
           file
               + " has version "
               + commit.getVersion()
               + ", which this release cannot read. Upgrade tally");
     }
+    String deletions = commit.getDeletionsFile();
+    Optional<byte[]> withKeys = deletions.isEmpty() ? Optional.empty() : store.read(deletions);
+    withKeys.ifPresent(
+        content -> commit.clearChanges().addAllChanges(parse(deletions, content).getChangesList()));
+    commit.getChangesBuilderList().forEach(new DeletionHashes(commit.getArchive())::addTo);
     return commit.build();
+  }
+
+  private ArchiveCommit.Builder parse(String name, byte[] json) {
+    ArchiveCommit.Builder commit = ArchiveCommit.newBuilder();
+    try {
+      JsonFormat.parser()
+          .ignoringUnknownFields()
+          .merge(new String(json, StandardCharsets.UTF_8), commit);
+      return commit;
+    } catch (InvalidProtocolBufferException malformed) {
+      throw ConnectorException.failed(
+          store.describe(name) + " is damaged. Restore it from a copy of the archive", malformed);
+    }
   }
 
   /**
@@ -197,7 +215,20 @@ public final class Archive {
   }
 
   private void create(ArchiveCommit.Builder commit) throws IOException {
-    store.create(
-        name(commit.getNumber()), (JSON.print(commit) + "\n").getBytes(StandardCharsets.UTF_8));
+    commit.setVersion(VERSION).clearDeletionsFile();
+    if (commit.getChangesList().stream().anyMatch(change -> change.getKind().equals(DELETE_KEYS))) {
+      String file =
+          String.format(
+              Locale.ROOT, "%s%010d-%s.json", DELETIONS, commit.getNumber(), UUID.randomUUID());
+      commit.getChangesBuilderList().forEach(new DeletionHashes(commit.getArchive())::addTo);
+      store.write(file, json(commit));
+      commit.getChangesBuilderList().forEach(change -> change.clearKeys().clearPrefix());
+      commit.setVersion(VERSION_WITH_HASHES).setDeletionsFile(file);
+    }
+    store.create(name(commit.getNumber()), json(commit));
+  }
+
+  private static byte[] json(ArchiveCommit.Builder commit) throws IOException {
+    return (JSON.print(commit) + "\n").getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -118,21 +118,21 @@ public final class ArchiveReplay {
       ReplayDeletions deletions =
           new ReplayDeletions(archive, work.history, work.selection, cluster, prepared);
       if (recovers || work.positions.highest() != ReplayedPositions.NOTHING) {
-        deletions.apply(work.positions.highest(), work.outdated, recovers);
+        omittedRows = !deletions.apply(work.positions.highest(), work.outdated, recovers);
       }
       try {
         return count(cluster, work, prepared, deletions);
       } finally {
         // The next run may not read these commits again.
         work.selection.omissions().forEach(target.notes());
-        omittedRows = work.selection instanceof Recovery recovery && recovery.omitsRows();
+        omittedRows |= work.selection instanceof Recovery recovery && recovery.omitsRows();
       }
     } catch (TallyringException e) {
       throw ConnectorException.failed(e.getMessage() + ". Run the replay again to resume", e);
     }
   }
 
-  /** Whether the run was a recovery that could not bring back every increment. */
+  /** Whether the run could not repeat every deletion, or could not recover every increment. */
   public boolean omittedRows() {
     return omittedRows;
   }

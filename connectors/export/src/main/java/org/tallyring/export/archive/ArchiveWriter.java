@@ -80,7 +80,6 @@ final class ArchiveWriter {
             .orElseGet(
                 () ->
                     ArchiveCommit.newBuilder()
-                        .setVersion(Archive.VERSION)
                         .setArchive(UUID.randomUUID().toString())
                         .setClusterId(topology.getClusterId())
                         .setNamespace(cluster.definition(settings.namespace()))

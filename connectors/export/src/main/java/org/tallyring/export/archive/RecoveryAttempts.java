@@ -32,17 +32,17 @@ final class RecoveryAttempts {
   /** A recovery repeats deletions before it counts, so one after a row is the uid's own. */
   boolean hasOwnChanges(long uid) {
     Map<Integer, Long> lastDeletions = new HashMap<>();
-    Set<String> keys = new HashSet<>();
+    Set<String> hashes = new HashSet<>();
     Set<String> prefixes = new HashSet<>();
     for (ArchivedChange deletion : history.changes(Archive.DELETE_KEYS)) {
       if (deletion.getNamespaceUid() != uid) {
-        keys.addAll(deletion.getKeysList());
+        hashes.addAll(deletion.getHashesList());
         prefixes.add(deletion.getPrefix());
       }
     }
     for (ArchivedChange deletion : history.changes(Archive.DELETE_KEYS)) {
       if (deletion.getNamespaceUid() == uid) {
-        if (!isCovered(deletion, keys, prefixes)) {
+        if (!isCovered(deletion, hashes, prefixes)) {
           return true;
         }
         lastDeletions.put(deletion.getRangeId(), deletion.getPosition());
@@ -69,11 +69,13 @@ final class RecoveryAttempts {
     return found.get();
   }
 
-  private static boolean isCovered(
-      ArchivedChange deletion, Set<String> keys, Set<String> prefixes) {
+  private boolean isCovered(
+      ArchivedChange deletion, Set<String> hashes, Set<String> prefixes) {
     Predicate<String> hasPrefix =
         text -> prefixes.stream().anyMatch(prefix -> !prefix.isEmpty() && text.startsWith(prefix));
-    return (deletion.getPrefix().isEmpty() || hasPrefix.test(deletion.getPrefix()))
-        && deletion.getKeysList().stream().allMatch(hasPrefix.or(keys::contains));
+    DeletionHashes hash = new DeletionHashes(history.last().getArchive());
+    Set<String> uncovered = new HashSet<>(deletion.getHashesList());
+    deletion.getKeysList().stream().filter(hasPrefix).map(hash::ofKey).forEach(uncovered::remove);
+    return hasPrefix.test(deletion.getPrefix()) || hashes.containsAll(uncovered);
   }
 }

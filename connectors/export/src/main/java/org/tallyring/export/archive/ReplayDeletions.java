@@ -37,8 +37,11 @@ final class ReplayDeletions {
   private final NamespaceDefinition target;
   private final List<String> archivedMetrics;
   private final List<ArchivedChange> deletions;
-  private final ListMultimap<String, ArchivedChange> byKey = ArrayListMultimap.create();
-  private final ListMultimap<Integer, ArchivedChange> prefixesByRange = ArrayListMultimap.create();
+  private final DeletionHashes hashes;
+  private final ListMultimap<String, ArchivedChange> byHash = ArrayListMultimap.create();
+
+  /** By range, the prefix lengths of its deletions; 0 stands for whole keys. */
+  private final SetMultimap<Integer, Integer> lengths = HashMultimap.create();
 
   /** By metric, or by an empty string for all. */
   private final SetMultimap<String, ByteString> unsent = HashMultimap.create();
@@ -55,6 +58,7 @@ final class ReplayDeletions {
     this.cluster = cluster;
     this.target = target;
     last = history.last();
+    hashes = new DeletionHashes(last.getArchive());
     archivedMetrics =
         Stream.concat(
                 selection.definition().getMetricsList().stream().map(MetricDefinition::getName),
@@ -63,10 +67,8 @@ final class ReplayDeletions {
             .toList();
     deletions = history.changes(Archive.DELETE_KEYS).stream().filter(selection::includes).toList();
     for (ArchivedChange deletion : deletions) {
-      deletion.getKeysList().forEach(key -> byKey.put(key, deletion));
-      if (!deletion.getPrefix().isEmpty()) {
-        prefixesByRange.put(deletion.getRangeId(), deletion);
-      }
+      deletion.getHashesList().forEach(hash -> byHash.put(hash, deletion));
+      lengths.put(deletion.getRangeId(), deletion.getPrefixLength());
     }
   }
 
@@ -75,13 +77,12 @@ final class ReplayDeletions {
   }
 
   private boolean isDeletedAfter(long position, ArchivedRow row) {
-    return Iterables.any(
-        Iterables.concat(
-            byKey.get(row.key()),
-            Iterables.filter(
-                prefixesByRange.get(row.rangeId()),
-                each -> row.key().startsWith(each.getPrefix()))),
-        deletion ->
+    String key = row.key();
+    return lengths.get(row.rangeId()).stream()
+        .filter(length -> length <= key.length())
+        .map(length -> length == 0 ? hashes.ofKey(key) : hashes.ofPrefix(key.substring(0, length)))
+        .flatMap(hash -> byHash.get(hash).stream())
+        .anyMatch(deletion ->
             deletion.getPosition() > position
                 && deletion.getRangeId() == row.rangeId()
                 && (deletion.getMetric().isEmpty() || deletion.getMetric().equals(row.metric())));
@@ -93,11 +94,14 @@ final class ReplayDeletions {
    *
    * @param outdated the metrics that have lost all their keys since
    * @param hasBackup whether the target has keys that no replay has counted
+   * @return whether it could repeat them all
    */
-  void apply(long counted, Set<String> outdated, boolean hasBackup) throws IOException {
+  boolean apply(long counted, Set<String> outdated, boolean hasBackup) throws IOException {
     SetMultimap<Prefix, Integer> prefixes = HashMultimap.create();
+    boolean complete = true;
     for (ArchivedChange deletion :
         Iterables.filter(deletions, each -> each.getPosition() > counted)) {
+      complete &= !deletion.getPrefix().isEmpty() || deletion.getKeysCount() == deletion.getHashesCount();
       deletion.getKeysList().forEach(key -> add(deletion.getMetric(), key));
       if (!deletion.getPrefix().isEmpty()) {
         prefixes.put(new Prefix(deletion.getPrefix(), deletion.getMetric()), deletion.getRangeId());
@@ -120,13 +124,14 @@ final class ReplayDeletions {
           row -> outdated.contains(row.metric()) || isDeletedAfter(counted, row));
     }
     List.copyOf(unsent.keySet()).forEach(this::flush);
+    String since = "the source has deleted since the " + (hasBackup ? "backup" : "last replay");
     if (hasDeleted) {
-      cluster
-          .notes()
-          .accept(
-              "deleted the keys that the source has deleted since the "
-                  + (hasBackup ? "backup" : "last replay"));
+      cluster.notes().accept("deleted the keys that " + since);
     }
+    if (!complete) {
+      cluster.notes().accept("%s no longer names all keys that %s, so the target may still have them. Delete them with `tally key delete`".formatted(archive.describe(Archive.DELETIONS), since));
+    }
+    return complete;
   }
 
   /** The position of the last deletion, if there is one. */
