@@ -1,5 +1,9 @@
 package org.tallyring.cli;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -23,6 +27,18 @@ final class DurableWritesArchitectureTest {
         .should()
         .callMethod(Files.class, "move", Path.class, Path.class, CopyOption[].class)
         .because("a power loss can undo a rename without an fsync. Use DurableFiles")
+        .check(CLASSES);
+  }
+
+  @Test
+  void onlyDurableFilesWritesText() {
+    noClasses()
+        .that()
+        // It writes only temporary files, during the build.
+        .doNotHaveSimpleName("ClassListRun")
+        .should()
+        .callMethodWhere(target(owner(type(Files.class))).and(target(name("writeString"))))
+        .because("a power loss can empty a file without an fsync. Use DurableFiles")
         .check(CLASSES);
   }
 }

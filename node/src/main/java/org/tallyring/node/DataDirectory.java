@@ -33,7 +33,7 @@ public record DataDirectory(Path root, DirectoryLock lock) implements AutoClosea
       Path marker = root.resolve(DEMO);
       if (!Files.exists(data.zooKeeper()) && !Files.exists(data.bookie())) {
         if (toDemo) {
-          DurableFiles.write(marker, new byte[0]);
+          DurableFiles.write(marker, "");
         } else if (Files.isRegularFile(marker)) {
           DurableFiles.delete(marker);
         }

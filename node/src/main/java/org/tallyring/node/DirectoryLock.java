@@ -3,9 +3,9 @@ package org.tallyring.node;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * An exclusive inter-process lock on a directory. Holding it also proves that the previous holder
@@ -27,7 +27,7 @@ public final class DirectoryLock implements AutoCloseable {
    * @throws IOException if the directory is unusable, or locked by another process
    */
   public static DirectoryLock take(String setting, Path directory, String name) throws IOException {
-    Files.createDirectories(directory);
+    DurableFiles.createDirectories(directory);
     FileChannel file =
         FileChannel.open(
             directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);

@@ -47,7 +47,7 @@ final class BackupDirectory {
    */
   private static void create(Path directory) throws IOException {
     if (!Files.exists(directory)) {
-      Files.createDirectories(directory);
+      DurableFiles.createDirectories(directory);
       if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
       }
@@ -96,9 +96,7 @@ final class BackupDirectory {
             .put("previous_secret", each.getPreviousSecret());
       }
     }
-    Path partial = directory.resolve(MANIFEST + ".partial");
-    Files.writeString(partial, manifest.toPrettyString() + "\n");
-    DurableFiles.replace(partial, directory.resolve(MANIFEST));
+    DurableFiles.write(directory.resolve(MANIFEST), manifest.toPrettyString() + "\n");
   }
 
   /**

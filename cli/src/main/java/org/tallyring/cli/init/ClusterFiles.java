@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.file.DurableFiles;
 
 /** Writes the configuration files of a new cluster, and the instructions for starting it. */
 final class ClusterFiles {
@@ -50,7 +51,7 @@ final class ClusterFiles {
    */
   void write() {
     try {
-      Files.createDirectories(directory);
+      DurableFiles.createDirectories(directory);
       try (Stream<Path> present = Files.list(directory)) {
         if (present.findAny().isPresent()) {
           throw CliException.usage("DIR", directory, "a new or empty directory");
@@ -64,12 +65,12 @@ final class ClusterFiles {
         security.addZookeeperLogin();
       }
       for (PlannedProcess process : processes) {
-        Files.writeString(directory.resolve(process.fileName()), process.fileText());
+        DurableFiles.write(directory.resolve(process.fileName()), process.fileText());
         if (hasSeveralHosts()) {
           new HostBundles(directory).add(process);
         }
       }
-      Files.writeString(directory.resolve("README"), instructions());
+      DurableFiles.write(directory.resolve("README"), instructions());
     } catch (FileAlreadyExistsException e) {
       throw CliException.usage("DIR", directory, "a new or empty directory");
     } catch (IOException e) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Gives each host a directory with only the files that its processes read, so that the CA's key,
@@ -57,8 +58,8 @@ final class HostBundles {
     Path file = directory.resolve(name);
     if (Files.exists(file) && !Files.isSymbolicLink(link)) {
       Path parent = link.resolve("..").normalize();
-      Files.createDirectories(parent);
-      Files.createSymbolicLink(link, parent.relativize(file));
+      DurableFiles.createDirectories(parent);
+      DurableFiles.persist(Files.createSymbolicLink(link, parent.relativize(file)));
     }
   }
 }

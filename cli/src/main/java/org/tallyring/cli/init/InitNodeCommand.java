@@ -20,6 +20,7 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.file.DurableFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -76,7 +77,8 @@ final class InitNodeCommand implements Callable<Integer> {
       InitClusterCommand.checkHosts("--host", hosts);
       PlannedProcess node = plan("node-" + (nodes.lastKey() + 1), nodes.lastEntry().getValue());
       certify(node.settings().getOrDefault("tls.cert", "").toString());
-      Path file = Files.writeString(directory.resolve(node.fileName()), node.fileText());
+      Path file = directory.resolve(node.fileName());
+      DurableFiles.write(file, node.fileText());
       HostBundles bundles = new HostBundles(directory);
       bundles.add(node);
       console.out().println("wrote " + file);

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.node.DataDirectory;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * The standalone whose data a new cluster takes over. Its bookie continues in place, on the first
@@ -34,7 +35,7 @@ public record StandaloneOrigin(
 
   /** Copies ZooKeeper's data and, for a secured cluster, the certificates and tokens. */
   void copyTo(@Nullable SecurityDirectory target) throws IOException {
-    Files.createDirectory(seed);
+    DurableFiles.createDirectories(seed);
     // It has the webhooks' URLs and signing key.
     if (Files.getFileStore(seed).supportsFileAttributeView("posix")) {
       Files.setPosixFilePermissions(seed, PosixFilePermissions.fromString("rwxr-x---"));
@@ -42,6 +43,7 @@ public record StandaloneOrigin(
     ZooKeeperSeed.copyIfEmpty(zooKeeper, seed);
     if (security != null && target != null) {
       PathUtils.copyDirectory(security.path(), target.path(), StandardCopyOption.COPY_ATTRIBUTES);
+      DurableFiles.persist(target.path());
     }
   }
 }

@@ -99,7 +99,7 @@ public final class KubernetesSecret {
       return;
     }
     stored = (ObjectNode) JSON.readTree(require(response, OK).body());
-    Files.createDirectories(directory);
+    DurableFiles.createDirectories(directory);
     for (Map.Entry<String, JsonNode> file : stored.path("data").properties()) {
       DurableFiles.write(
           directory.resolve(file.getKey()), file.getValue().binaryValue(), "rw-------");

@@ -3,6 +3,7 @@ package org.tallyring.cli.security;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -103,7 +104,15 @@ public record SecurityDirectory(Path path) {
    */
   public void complete(List<String> hosts, Instant now) {
     try {
-      Files.createDirectories(path);
+      if (Files.notExists(path, LinkOption.NOFOLLOW_LINKS)) {
+        // A later run would take an incomplete set of files for the operator's, and not add to it.
+        Path staged = DurableFiles.temporaryFor(path);
+        DurableFiles.createDirectories(staged);
+        new SecurityDirectory(staged).complete(hosts, now);
+        DurableFiles.replace(staged, path);
+        return;
+      }
+      DurableFiles.createDirectories(path);
       if (!Files.exists(callers())) {
         requireGeneratedToken(adminToken());
         requireGeneratedToken(metricsToken());
@@ -278,7 +287,7 @@ public record SecurityDirectory(Path path) {
     List<String> all =
         Stream.concat(current.stream().filter(host -> !contains(removed, host)), hosts.stream())
             .toList();
-    Files.createDirectories(path);
+    DurableFiles.createDirectories(path);
     CertificateAuthority.in(path, now).issue(SERVER, all, now, certificate(), key());
   }
 

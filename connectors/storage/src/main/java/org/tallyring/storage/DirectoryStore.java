@@ -55,7 +55,7 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public void lock() throws IOException {
-    Files.createDirectories(root);
+    DurableFiles.createDirectories(root);
     lock =
         FileChannel.open(root.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {

@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -222,6 +221,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       if (state == ZabState.DISCOVERY) {
         // The link may have broken since the vote.
         leaveAvoidedLeader();
+      } else if (state == ZabState.SYNCHRONIZATION) {
+        try {
+          ZooKeeperFiles.persistSnapshot(getTxnFactory());
+        } catch (IOException e) {
+          end(e);
+        }
       } else if (state == ZabState.BROADCAST) {
         log.info(
             "ZooKeeper's leader is voter {}, after {} ms without a quorum",
@@ -303,7 +308,6 @@ public final class EnsembleZooKeeper implements AutoCloseable {
         requireFree(quorumHost, peer.electionPort());
       }
     }
-    Files.createDirectories(dataDir);
     claim(dataDir, id);
     QuorumPeerConfig config = config(dataDir, host, port, tickMillis, peers, clientTls, quorumTls);
     EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir, quorumHost);
@@ -341,7 +345,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private static void claim(Path dataDir, int id) throws IOException {
     Path file = dataDir.resolve(ID_FILE);
     if (!Files.exists(file)) {
-      DurableFiles.write(file, (id + "\n").getBytes(StandardCharsets.UTF_8));
+      DurableFiles.write(file, id + "\n");
       return;
     }
     String owner = Files.readString(file).strip();

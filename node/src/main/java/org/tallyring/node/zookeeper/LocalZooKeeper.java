@@ -2,11 +2,11 @@ package org.tallyring.node.zookeeper;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
+import org.tallyring.proto.file.DurableFiles;
 
 /**
  * Runs a single ZooKeeper server in this JVM, for one machine or for evaluation. A cluster that
@@ -74,7 +74,7 @@ public final class LocalZooKeeper implements AutoCloseable {
       throws IOException {
     limitLogPreallocation();
     clientTls.prepare();
-    Files.createDirectories(dataDir);
+    DurableFiles.createDirectories(dataDir);
     Server server = new Server(dataDir, tickMillis);
     server.setMaxSessionTimeout(maxSessionTimeoutMillis(tickMillis));
     ServerCnxnFactory connections = ServerCnxnFactory.createFactory();
@@ -84,6 +84,8 @@ public final class LocalZooKeeper implements AutoCloseable {
         SYSTEM_BACKLOG,
         clientTls == ZooKeeperPort.ENCRYPTED);
     try {
+      server.startdata();
+      ZooKeeperFiles.persistSnapshot(server.getTxnLogFactory());
       connections.startup(server);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -12,6 +12,7 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.persistence.Util;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.file.DurableFiles;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
@@ -32,6 +33,15 @@ final class ZooKeeperFiles implements AutoCloseable {
   /** Deletes nothing before {@link #start()}. */
   ZooKeeperFiles(Path directory) {
     this.directory = directory;
+  }
+
+  /**
+   * Fsyncs the snapshot that a server has just taken or loaded. ZooKeeper does not, although it
+   * cannot replay its log without one.
+   */
+  static void persistSnapshot(FileTxnSnapLog files) throws IOException {
+    File snapshot = files.findMostRecentSnapshot();
+    DurableFiles.persist((snapshot == null ? files.getSnapDir() : snapshot).toPath());
   }
 
   /** Purges now, and then every hour. */

@@ -46,7 +46,8 @@ public final class ZooKeeperSeed {
           "neither %s nor the seed %s has ZooKeeper data. Copy the seed to this host. To replace a lost disk while the other servers run, remove zookeeper.seed-dir"
               .formatted(target, seed));
     }
-    Path partial = Files.createDirectories(target.resolve(DATA + ".partial"));
+    Path partial = target.resolve(DATA + ".partial");
+    DurableFiles.createDirectories(partial);
     for (Path leftover : files(partial)) {
       Files.delete(leftover);
     }

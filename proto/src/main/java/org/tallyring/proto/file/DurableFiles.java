@@ -2,6 +2,7 @@ package org.tallyring.proto.file;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -12,16 +13,16 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces and deletes files so that the change survives a power failure. */
+/** Creates, replaces and deletes files so that the change survives a power failure. */
 public final class DurableFiles {
 
   private static final String TEMPORARY = ".tallyring-";
 
   private DurableFiles() {}
 
-  /** Replaces a file's content atomically, with the default permissions. */
-  public static void write(Path file, byte[] content) throws IOException {
-    write(file, content, null);
+  /** Replaces a file's content atomically, in UTF-8 and with the default permissions. */
+  public static void write(Path file, String text) throws IOException {
+    write(file, text.getBytes(StandardCharsets.UTF_8), null);
   }
 
   /**
@@ -31,11 +32,11 @@ public final class DurableFiles {
    */
   public static void write(Path file, byte[] content, @Nullable String permissions)
       throws IOException {
-    createParents(file);
+    createDirectories(parent(file));
     // A fixed name could be a file that the operator has staged. createTempFile uses the mode 0600.
     Path temporary =
         permissions == null
-            ? file.resolveSibling(TEMPORARY + UUID.randomUUID() + ".tmp")
+            ? temporaryFor(file)
             : Files.createTempFile(parent(file), TEMPORARY, ".tmp");
     try {
       Files.write(temporary, content);
@@ -48,14 +49,20 @@ public final class DurableFiles {
     }
   }
 
+  /** Returns an unused path next to a file, for {@link #replace}. */
+  public static Path temporaryFor(Path file) {
+    return file.resolveSibling(TEMPORARY + UUID.randomUUID() + ".tmp");
+  }
+
+  /** Whether a file is what an interrupted write has left behind. */
+  public static boolean isTemporary(Path file) {
+    return String.valueOf(file.getFileName()).startsWith(TEMPORARY);
+  }
+
   /** Renames a complete temporary file or directory atomically, and creates missing directories. */
   public static void replace(Path temporary, Path file) throws IOException {
-    try (Stream<Path> tree = Files.walk(temporary)) {
-      for (Path path : tree.toList()) {
-        sync(path);
-      }
-    }
-    createParents(file);
+    syncTree(temporary);
+    createDirectories(parent(file));
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     sync(parent(file));
   }
@@ -67,12 +74,28 @@ public final class DurableFiles {
     }
   }
 
-  private static void createParents(Path path) throws IOException {
-    Path parent = parent(path);
-    if (!Files.isDirectory(parent)) {
-      createParents(parent);
-      Files.createDirectories(parent);
-      sync(parent(parent));
+  /** Creates a directory and its parents, unless they exist. */
+  public static void createDirectories(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      if (Files.notExists(parent(directory))) {
+        createDirectories(parent(directory));
+      }
+      Files.createDirectories(directory);
+      sync(parent(directory));
+    }
+  }
+
+  /** Makes a file, link or directory durable that was written by other means, such as a library. */
+  public static void persist(Path path) throws IOException {
+    syncTree(path);
+    sync(parent(path));
+  }
+
+  private static void syncTree(Path root) throws IOException {
+    try (Stream<Path> tree = Files.walk(root)) {
+      for (Path path : tree.toList()) {
+        sync(path);
+      }
     }
   }
 

@@ -22,7 +22,7 @@ final class DurableFilesTest {
     try (Recording recording = new Recording()) {
       recording.enable("jdk.FileForce").withoutThreshold();
       recording.start();
-      DurableFiles.write(root.resolve("new/file"), new byte[] {1});
+      DurableFiles.write(root.resolve("new/file"), "\1");
       DurableFiles.replace(root.resolve("new"), root.resolve("moved"));
       recording.dump(events);
     }
@@ -51,7 +51,7 @@ final class DurableFilesTest {
   void aFailureLeavesNoTemporaryFile(@TempDir Path root) throws IOException {
     Path directory = Files.createDirectory(root.resolve("taken"));
 
-    assertThatIOException().isThrownBy(() -> DurableFiles.write(directory, new byte[1]));
+    assertThatIOException().isThrownBy(() -> DurableFiles.write(directory, "text"));
 
     assertThat(root.toFile().list()).containsExactly("taken");
   }

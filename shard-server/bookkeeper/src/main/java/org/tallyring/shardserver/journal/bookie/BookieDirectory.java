@@ -19,6 +19,7 @@ import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.CookieFormat;
+import org.apache.bookkeeper.versioning.Version;
 import org.apache.bookkeeper.versioning.Versioned;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,8 +32,9 @@ import org.tallyring.proto.file.DurableFiles;
  * that a bookie cannot start on a wrong or empty disk and deny entries that it had stored. Cookies
  * also contain the directory paths, so BookKeeper rejects a directory that has moved. This class
  * checks the bookie id, the cluster and the number of directories, but allows a new path: {@link
- * #updatePaths} writes it into the cookies before BookKeeper compares them. The check ignores
- * paths, so a crash during that update is harmless.
+ * #writeCookies} writes it into the cookies before BookKeeper compares them. The check ignores
+ * paths, so a crash during that update is harmless. It also writes a new bookie's cookies, because
+ * BookKeeper would not fsync them.
  */
 final class BookieDirectory {
 
@@ -67,8 +69,7 @@ final class BookieDirectory {
   }
 
   /**
-   * Checks a directory. It changes nothing, except to delete cookies left by an interrupted first
-   * start.
+   * Checks a directory, and changes nothing.
    *
    * @throws IllegalStateException if the directory is incomplete, or belongs to another bookie or
    *     cluster
@@ -91,7 +92,13 @@ final class BookieDirectory {
   private void check() throws IOException {
     List<Path> present = files.stream().filter(Files::exists).toList();
     for (Path file : present) {
-      checkOwner(parse(Files.readString(file)), requireNonNull(file.getParent()));
+      if (!isBlank(file)) {
+        checkOwner(parse(Files.readString(file)), requireNonNull(file.getParent()));
+      } else if (registered.isPresent() && !isInPlace()) {
+        throw new IllegalStateException(
+            "%s is empty, so only its path shows whose data this is. Move the data of bookie %s back to where it last ran"
+                .formatted(file, id));
+      }
     }
     if (registered.isPresent()) {
       checkOwner(
@@ -109,8 +116,13 @@ final class BookieDirectory {
                 + "`, then start the bookie again");
       }
     } else {
-      cleanUpInterruptedStart(present);
+      checkUnused();
     }
+  }
+
+  /** Up to 0.9.0, a power loss after the first start could leave it empty or filled with zeros. */
+  private static boolean isBlank(Path cookie) throws IOException {
+    return Files.readString(cookie).trim().isEmpty();
   }
 
   private void checkOwner(CookieFormat cookie, Path where) {
@@ -137,7 +149,7 @@ final class BookieDirectory {
    * A first start writes the directory cookies, then the ZooKeeper cookie, then the data.
    * Directories that hold only cookies therefore mean that it was interrupted.
    */
-  private void cleanUpInterruptedStart(List<Path> present) throws IOException {
+  private void checkUnused() throws IOException {
     for (Path file : files) {
       if (!isEmptyButForCookie(requireNonNull(file.getParent()))) {
         throw new IllegalStateException(
@@ -147,9 +159,6 @@ final class BookieDirectory {
                 + " ZooKeeper's data was lost, see docs/guides/disaster-recovery.md");
       }
     }
-    for (Path file : present) {
-      Files.delete(file);
-    }
   }
 
   private static boolean isEmptyButForCookie(Path directory) throws IOException {
@@ -157,7 +166,7 @@ final class BookieDirectory {
       return true;
     }
     try (Stream<Path> content = Files.list(directory)) {
-      return content.allMatch(file -> file.endsWith(COOKIE));
+      return content.allMatch(file -> file.endsWith(COOKIE) || DurableFiles.isTemporary(file));
     }
   }
 
@@ -182,7 +191,7 @@ final class BookieDirectory {
   private Set<CookieFormat> cookies() throws IOException {
     Set<CookieFormat> cookies = new HashSet<>();
     for (Path file : files) {
-      if (Files.exists(file)) {
+      if (Files.exists(file) && !isBlank(file)) {
         cookies.add(parse(Files.readString(file)));
       }
     }
@@ -190,16 +199,17 @@ final class BookieDirectory {
     return cookies;
   }
 
-  /** Writes the current paths into the cookies that have different ones. */
-  void updatePaths() throws IOException, BookieException {
-    if (registered.isEmpty()) {
-      return;
-    }
+  /** Writes the cookies that are missing, blank or have other paths: the one in ZooKeeper last. */
+  void writeCookies() throws IOException, BookieException {
     String text = wanted.toString();
     for (Path file : files) {
-      if (!Files.readString(file).equals(text)) {
-        DurableFiles.write(file, text.getBytes(UTF_8));
+      if (!Files.exists(file) || !Files.readString(file).equals(text)) {
+        DurableFiles.write(file, text);
       }
+    }
+    if (registered.isEmpty()) {
+      wanted.writeToRegistrationManager(registration, conf, Version.NEW);
+      return;
     }
     String before = new String(registered.get().getValue(), UTF_8);
     if (!before.equals(text)) {

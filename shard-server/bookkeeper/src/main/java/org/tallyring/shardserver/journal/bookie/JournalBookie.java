@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import org.tallyring.proto.file.DurableFiles;
 import org.tallyring.shardserver.disk.DiskSpace;
 
 /**
@@ -156,7 +157,7 @@ public final class JournalBookie implements AutoCloseable {
 
   private void run() throws Exception {
     boolean used = Files.exists(settings.directory().resolve("ledgers/current/VERSION"));
-    Files.createDirectories(settings.directory());
+    DurableFiles.createDirectories(settings.directory());
     FileChannel lockFile = lock(settings.directory().resolve(LOCK_FILE));
     ServerConfiguration conf = BookieConfigurationKeys.of(settings);
     MetadataBookieDriver metadata = closeOnStop(connect(conf));
@@ -178,7 +179,7 @@ public final class JournalBookie implements AutoCloseable {
     } else if (used && settings.replaceStaleRegistration()) {
       removeStaleRegistration(registration);
     }
-    directory.updatePaths();
+    directory.writeCookies();
     LedgerManagerFactory ledgers = closeOnStop(new GuardedLedgerManagerFactory(checks));
     ledgers.initialize(
         conf, metadata.getLayoutManager(), metadata.getLedgerManagerFactory().getCurrentVersion());

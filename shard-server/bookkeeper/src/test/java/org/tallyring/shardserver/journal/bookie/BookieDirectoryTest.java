@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.proto.file.DurableFiles;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -131,6 +132,32 @@ final class BookieDirectoryTest {
 
     listening("bookie-2", interrupted).close();
     listening("bookie-2", interrupted).close();
+  }
+
+  @Test
+  void recoversFromAPowerLossBeforeTheRegistration() throws IOException {
+    Path home = directory.resolve("one");
+    Files.createFile(Files.createDirectories(home.resolve("journal/current")).resolve("VERSION"));
+    Files.createFile(
+        DurableFiles.temporaryFor(
+            Files.createDirectories(home.resolve("ledgers/current")).resolve("VERSION")));
+
+    use(home);
+    use(home);
+  }
+
+  @Test
+  void rewritesBlankCookiesOnlyWhereTheBookieLastRan() throws IOException {
+    Path home = directory.resolve("one");
+    use(home);
+    Files.write(home.resolve("journal/current/VERSION"), new byte[0]);
+    Files.write(home.resolve("ledgers/current/VERSION"), new byte[200]);
+
+    assertThatThrownBy(() -> listening("other", home)).hasMessageContaining("is not registered");
+    Path moved = Files.move(home, directory.resolve("moved"));
+    assertThatThrownBy(() -> start(moved)).hasMessageContaining("back to where it last ran");
+    use(Files.move(moved, home));
+    use(Files.move(home, moved));
   }
 
   @Test
