@@ -7,8 +7,10 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Prerequisites;
 
@@ -62,7 +64,9 @@ public final class PoweredDisk implements AutoCloseable {
     // On a directory that is not the mount point, the ioctl would stop the machine's own disk.
     String device = run("findmnt", "-no", "SOURCE", "--mountpoint", directory.toString());
     assertThat(run("losetup", "-nO", "BACK-FILE", device)).isEqualTo(image.toString());
-    Path control = Files.writeString(Files.createTempFile(directory, "control", ""), CONTROL);
+    // The file is new, because ext4 and XFS flush a truncated one when it is closed.
+    Path control = directory.resolve("control-" + UUID.randomUUID());
+    Files.writeString(control, CONTROL, StandardOpenOption.CREATE_NEW);
     run("xfs_io", "-x", "-c", "shutdown", directory.toString());
     detach();
     attach();

@@ -69,8 +69,7 @@ final class RecoveryAttempts {
     return found.get();
   }
 
-  private boolean isCovered(
-      ArchivedChange deletion, Set<String> hashes, Set<String> prefixes) {
+  private boolean isCovered(ArchivedChange deletion, Set<String> hashes, Set<String> prefixes) {
     Predicate<String> hasPrefix =
         text -> prefixes.stream().anyMatch(prefix -> !prefix.isEmpty() && text.startsWith(prefix));
     DeletionHashes hash = new DeletionHashes(history.last().getArchive());

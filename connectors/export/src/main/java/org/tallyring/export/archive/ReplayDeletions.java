@@ -82,10 +82,12 @@ final class ReplayDeletions {
         .filter(length -> length <= key.length())
         .map(length -> length == 0 ? hashes.ofKey(key) : hashes.ofPrefix(key.substring(0, length)))
         .flatMap(hash -> byHash.get(hash).stream())
-        .anyMatch(deletion ->
-            deletion.getPosition() > position
-                && deletion.getRangeId() == row.rangeId()
-                && (deletion.getMetric().isEmpty() || deletion.getMetric().equals(row.metric())));
+        .anyMatch(
+            deletion ->
+                deletion.getPosition() > position
+                    && deletion.getRangeId() == row.rangeId()
+                    && (deletion.getMetric().isEmpty()
+                        || deletion.getMetric().equals(row.metric())));
   }
 
   /**
@@ -101,7 +103,8 @@ final class ReplayDeletions {
     boolean complete = true;
     for (ArchivedChange deletion :
         Iterables.filter(deletions, each -> each.getPosition() > counted)) {
-      complete &= !deletion.getPrefix().isEmpty() || deletion.getKeysCount() == deletion.getHashesCount();
+      complete &=
+          !deletion.getPrefix().isEmpty() || deletion.getKeysCount() == deletion.getHashesCount();
       deletion.getKeysList().forEach(key -> add(deletion.getMetric(), key));
       if (!deletion.getPrefix().isEmpty()) {
         prefixes.put(new Prefix(deletion.getPrefix(), deletion.getMetric()), deletion.getRangeId());
@@ -129,7 +132,11 @@ final class ReplayDeletions {
       cluster.notes().accept("deleted the keys that " + since);
     }
     if (!complete) {
-      cluster.notes().accept("%s no longer names all keys that %s, so the target may still have them. Delete them with `tally key delete`".formatted(archive.describe(Archive.DELETIONS), since));
+      cluster
+          .notes()
+          .accept(
+              "%s no longer names all keys that %s, so the target may still have them. Delete them with `tally key delete`"
+                  .formatted(archive.describe(Archive.DELETIONS), since));
     }
     return complete;
   }
