@@ -4,9 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
 import java.math.BigDecimal;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -27,8 +29,28 @@ import org.tallyring.topology.name.NameRules;
 record EventAmounts(String prefix, JsonNode event) {
 
   private static final double EXACT_DOUBLE_LIMIT = 1L << 53;
-  static final List<String> QUOTA = List.of("maximum", "per", "last");
   private static final List<String> LIMIT = List.of("maximum", "per", "last", "start", "end");
+
+  /**
+   * Whether an event of another format has a quota: a maximum with a period, alone or in {@code
+   * limits}.
+   *
+   * @param mapped the fields that the mapping reads as amounts or as the time, which are the
+   *     sender's data
+   */
+  static boolean hasQuota(JsonNode event, Set<String> mapped) {
+    return Collections.disjoint(mapped, List.of("maximum", "per", "last"))
+        && (isLimit(event, Collections.disjoint(mapped, List.of("start", "end")))
+            || (event.path("limits").isArray()
+                && Iterables.any(event.get("limits"), limit -> isLimit(limit, true))));
+  }
+
+  private static boolean isLimit(JsonNode object, boolean readsDates) {
+    return object.hasNonNull("maximum")
+        && (object.hasNonNull("per")
+            || object.hasNonNull("last")
+            || (readsDates && object.hasNonNull("start") && object.hasNonNull("end")));
+  }
 
   void addTo(Increment.Builder increment) {
     JsonNode amounts = field("amounts");

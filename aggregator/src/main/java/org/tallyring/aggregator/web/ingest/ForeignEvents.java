@@ -14,12 +14,15 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.mapping.AmountParser;
+import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.LineSpan;
@@ -221,29 +224,18 @@ final class ForeignEvents {
 
   /**
    * Returns the object with an event's quota, or null. Unless the parameter names one, nested
-   * fields, mapped amounts and the columns of a changed row are the sender's data.
+   * fields and the columns of a changed row are the sender's data.
    */
   private @Nullable JsonNode quotaFields(JsonNode event, InputColumns columns) {
     String path = parameters.text("quota");
     if (path != null) {
       return path.equals("none") ? null : event.at("/" + path.replace('.', '/'));
     }
-    boolean hasQuota =
-        (isLimit(event)
-                || isLimit(event.path("limits").path(0))
-                || hasDates(event.path("limits").path(0)))
-            && !columns.changes()
-            && columns.numbers().stream()
-                .noneMatch(column -> EventAmounts.QUOTA.contains(column.text()));
-    return hasQuota ? event : null;
-  }
-
-  private static boolean hasDates(JsonNode limit) {
-    return Stream.of("maximum", "start", "end").allMatch(limit::hasNonNull);
-  }
-
-  private static boolean isLimit(JsonNode object) {
-    return object.hasNonNull("maximum") && (object.hasNonNull("per") || object.hasNonNull("last"));
+    Set<String> mapped =
+        Stream.concat(columns.numbers().stream(), Stream.ofNullable(columns.time()))
+            .map(ColumnRef::text)
+            .collect(Collectors.toSet());
+    return !columns.changes() && EventAmounts.hasQuota(event, mapped) ? event : null;
   }
 
   private static Map<String, String> segmentFields(JsonNode call) {
