@@ -150,6 +150,18 @@ final class QueryOptionsIT {
   }
 
   @Test
+  void aKeyIsFoundAfterAnyNumberOfParameters() {
+    post("", "{\"name\":\"long\",\"metrics\":[\"sales\"]}");
+    post("/long/events", event("sales", "lamp", 1, 9, "") + event("sales", "desk", 1, 5, ""));
+    String ranks = "long/metrics/sales/ranks?window=all&";
+    String excepts = "except=x&".repeat(1_100);
+
+    assertThat(get(ranks + "key=desk&" + excepts + "key=lamp").findValuesAsText("rank"))
+        .containsExactly("2", "1");
+    assertThat(get(ranks + excepts + "key=desk").path("rank").asInt()).isEqualTo(2);
+  }
+
+  @Test
   void theOpenHourOfASlidingWindowHasItsHits() {
     post(
         "",

@@ -2,11 +2,11 @@ package org.tallyring.aggregator.web.http;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.ServiceRequestContextWrapper;
 import io.grpc.StatusRuntimeException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -54,19 +54,16 @@ public final class PathKey {
     String target = request.path();
     int queryAt = target.indexOf('?');
     String path = queryAt < 0 ? target : target.substring(0, queryAt);
-    String query = queryAt < 0 ? "" : target.substring(queryAt + 1);
     String key = null;
     StringJoiner others = new StringJoiner("&", "?", "").setEmptyValue("");
-    for (String pair : query.isEmpty() ? new String[0] : query.split("&", -1)) {
-      int equals = pair.indexOf('=');
-      String name = PercentDecoder.text(equals < 0 ? pair : pair.substring(0, equals), true);
-      if (!PARAMETER.equals(name)) {
+    for (String pair : pairs(context)) {
+      if (!isKey(pair)) {
         others.add(pair);
       } else if (key != null) {
         throw Errors.invalid(
             ErrorReason.ERROR_REASON_BAD_PARAMETER, PARAMETER, "key: given more than once");
       } else {
-        key = equals < 0 ? "" : pair.substring(equals + 1);
+        key = pair.contains("=") ? pair.substring(pair.indexOf('=') + 1) : "";
       }
     }
     HttpRequest moved =
@@ -82,12 +79,24 @@ public final class PathKey {
 
   /** Whether the request has a {@code key} parameter, even a malformed one. */
   public static boolean isInQuery(ServiceRequestContext context) {
-    return context.queryParams().contains(PARAMETER);
+    return pairs(context).stream().anyMatch(PathKey::isKey);
   }
 
-  /** Whether the request has several {@code key} parameters. A semicolon does not separate them. */
+  /** Whether the request has several {@code key} parameters. */
   public static boolean isRepeated(ServiceRequestContext context) {
-    return QueryParams.fromQueryString(context.query(), false).getAll(PARAMETER).size() > 1;
+    return pairs(context).stream().filter(PathKey::isKey).count() > 1;
+  }
+
+  /** Armeria's parser would stop after 1,024 parameters, and also split at semicolons. */
+  private static List<String> pairs(ServiceRequestContext context) {
+    String[] target = context.request().path().split("\\?", 2);
+    return target.length == 1 || target[1].isEmpty()
+        ? List.of()
+        : List.of(target[1].split("&", -1));
+  }
+
+  private static boolean isKey(String pair) {
+    return PARAMETER.equals(PercentDecoder.text(pair.split("=", 2)[0], true));
   }
 
   /** Converts a query value to a path segment, with every byte percent-encoded. */
