@@ -163,7 +163,11 @@ final class SeriesPlanner {
 
   /** The whole earlier step next to each step; an empty slice where there is none. */
   private @Nullable TimedScan earlier(Interval whole, List<Interval> steps) {
-    Interval before = Selections.earlier(request.getCompare(), whole);
+    boolean adjacent = request.getCompare() == CompareWith.COMPARE_WITH_PERIOD;
+    Interval before =
+        adjacent
+            ? stepsBefore(whole, steps.size())
+            : Selections.earlier(request.getCompare(), whole);
     Interval retained = retained(before);
     if (retained == null) {
       return null;
@@ -172,27 +176,25 @@ final class SeriesPlanner {
     long[] presentStarts = starts(whole);
     long[] earlierStarts = starts(before);
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
+    long next = before.startMillis();
     for (Interval step : steps) {
       Interval then;
-      if (length != null && request.getCompare() != CompareWith.COMPARE_WITH_PERIOD) {
+      if (adjacent) {
+        then = step(next);
+        next = then.endMillis();
+      } else if (length != null) {
         then =
             length.daysBefore(
                 step,
                 request.getCompare() == CompareWith.COMPARE_WITH_WEEK ? WEEK_DAYS : YEAR_DAYS);
       } else {
         int first = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
-        int last = length == null ? first : first + step.size() - 1;
-        if (first < 0
-            || last >= earlierStarts.length
-            || earlierStarts[first] < retained.startMillis()) {
-          then = null;
-        } else {
-          then =
-              length == null
-                  ? step(earlierStarts[first])
-                  : new Interval(
-                      level, width, earlierStarts[first], width.end(level, earlierStarts[last]));
-        }
+        then =
+            first < 0
+                    || first >= earlierStarts.length
+                    || earlierStarts[first] < retained.startMillis()
+                ? null
+                : step(earlierStarts[first]);
       }
       scan.addSlices(
           then == null || then.startMillis() < time.kept().from(level)
@@ -200,6 +202,15 @@ final class SeriesPlanner {
               : time.period(then));
     }
     return TimedScan.of(scan, time.span(retained)).withSteps(request, List.of());
+  }
+
+  /** Counts steps, because a change of clocks gives a step more or fewer buckets. */
+  private Interval stepsBefore(Interval whole, int count) {
+    long start = whole.startMillis();
+    for (int i = 0; i < count; i++) {
+      start = step(start - 1).startMillis();
+    }
+    return new Interval(level, width, start, whole.startMillis());
   }
 
   private static long[] starts(Interval interval) {

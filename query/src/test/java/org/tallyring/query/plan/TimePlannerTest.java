@@ -123,6 +123,32 @@ final class TimePlannerTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "Australia/Lord_Howe, 2023-04-02, 390", "Australia/Lord_Howe, 2023-10-01, 330",
+    "Europe/Berlin, 2023-10-29, 420", "Europe/Berlin, 2023-03-26, 300"
+  })
+  void stepsOfALengthAreComparedWithTheWholeStepsOfThePeriodBefore(
+      String zoneName, LocalDate change, long firstMinutes) {
+    ZoneId zone = ZoneId.of(zoneName);
+    NamespaceDefinition namespace =
+        Fixtures.NAMESPACE.toBuilder().setTimeZone(zoneOf(zone, change)).build();
+    String query =
+        "compare=period&step=6h&start=%s&end=%s".formatted(change.plusDays(1), change.plusDays(2));
+    QueryPlan plan = QueryValidator.validate(Fixtures.plan(query).request(), namespace);
+
+    TimedScan present =
+        TimePlanner.plan(
+            plan, Timeline.of(plan, Fixtures.NOW, KeptBuckets.EVERYTHING, Optional.empty()));
+
+    long start = change.atStartOfDay(zone).toInstant().toEpochMilli();
+    for (int i = 0; i < 4; i++) {
+      long end = start + (i == 0 ? firstMinutes * 60_000 : 6 * HOUR);
+      assertTiles(Objects.requireNonNull(present.earlier()).scan().getSlices(i), start, end);
+      start = end;
+    }
+  }
+
   private static long local(ZoneId zone, long millis) {
     return millis
         + 1_000L * zone.getRules().getOffset(Instant.ofEpochMilli(millis)).getTotalSeconds();
