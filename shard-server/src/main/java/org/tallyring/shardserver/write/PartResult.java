@@ -167,6 +167,10 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       outcomes.settle(part.increments(), outcomeOfRejection(error, request), error);
       return;
     }
+    if (!request.getPartial() && response.getInvalidIncrementsCount() > 0) {
+      // Only the final rejection of a partial request names increments.
+      outcomes.notePartialAttempt();
+    }
     if (!request.getPartial()) {
       outcomes.fail(
           Errors.toProto(

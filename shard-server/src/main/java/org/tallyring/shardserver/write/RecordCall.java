@@ -10,7 +10,8 @@ import org.tallyring.shardserver.admission.Sender;
  * One attempt of a unary request.
  *
  * @param fingerprint the one that ranges store; 0 without a request id
- * @param otherFingerprint the one that another attempt may have stored; 0 if the same
+ * @param otherFingerprint the one that an attempt with the opposite {@code partial} stores; 0 if
+ *     the same
  */
 record RecordCall(
     Conversion conversion,
@@ -27,24 +28,18 @@ record RecordCall(
             namespace,
             ContiguousSet.closedOpen(0, received.getIncrementsCount()),
             OptionalLong.of(nowMillis));
-    long current = 0;
-    long legacy = 0;
+    long ofPartial = 0;
+    long ofPlain = 0;
     if (!received.getRequestId().isEmpty()) {
-      long asReceived = RequestFingerprint.of(received.getIncrementsList());
-      // 100 major units must differ from another request's conversion to 100 minor units.
-      current = received.getMajorUnits() ? asReceived ^ 2 : asReceived;
-      // An attempt from before format 6 identified a plain request by its conversion.
-      legacy =
-          received.getPartial() || conversion.request().equals(received)
-              ? asReceived
-              : RequestFingerprint.of(conversion.request().getIncrementsList());
+      ofPartial = RequestFingerprint.of(received.getIncrementsList());
+      // Ranges store both, so a retry across an upgrade needs them unchanged.
+      ofPlain = received.getMajorUnits() ? ofPartial ^ 2 : ofPartial;
     }
-    boolean storesCurrent = !received.getPartial();
-    long other = storesCurrent ? legacy : current;
+    long other = received.getPartial() ? ofPlain : ofPartial;
     return new RecordCall(
         conversion,
-        storesCurrent ? current : legacy,
-        current == legacy ? 0 : other,
+        received.getPartial() ? ofPartial : ofPlain,
+        ofPlain == ofPartial ? 0 : other,
         sender,
         new RowOutcomes(received, conversion.empty()));
   }

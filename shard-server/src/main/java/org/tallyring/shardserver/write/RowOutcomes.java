@@ -50,6 +50,7 @@ final class RowOutcomes {
   private final Map<Integer, String> messages = new HashMap<>();
   private final Set<Integer> empty;
   private @Nullable Status error;
+  private boolean hadPartialAttempt;
 
   /** Empty unless the request has quotas or returns counts. */
   private final List<RowCount> counts;
@@ -131,6 +132,24 @@ final class RowOutcomes {
     if (error == null) {
       error = cause;
     }
+  }
+
+  /** Makes the first rejection, if there is one, the error of the whole call. */
+  void failIfRejected() {
+    int row = Arrays.asList(outcomes).indexOf(RowOutcome.ROW_OUTCOME_REJECTED);
+    if (row >= 0) {
+      String message = messages.getOrDefault(row, "");
+      fail(Errors.toProto(Errors.of(Errors.codeOfRejection(reasons[row]), reasons[row], message)));
+    }
+  }
+
+  void notePartialAttempt() {
+    hadPartialAttempt = true;
+  }
+
+  /** Whether an earlier attempt was partial, and so may have counted rows that this one skips. */
+  boolean hadPartialAttempt() {
+    return hadPartialAttempt;
   }
 
   /** The error of the whole call; null if all increments count. */

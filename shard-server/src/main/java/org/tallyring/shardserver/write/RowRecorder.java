@@ -4,8 +4,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
-import java.util.Collection;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.IntStream;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -46,27 +43,21 @@ import org.tallyring.topology.range.RangeTable;
  * the remaining rows would consume the part's sequence number, and a retry of the request would
  * then treat the whole part as a duplicate.
  *
- * <p>An invalid request may have been valid under earlier definitions. So with a request id, the
- * ranges are asked first what they counted, and only the other parts must be valid.
+ * <p>An earlier attempt of an invalid request may have been partial, or valid under other
+ * definitions. So with a request id, the ranges are asked first what they counted, and only the
+ * other parts must be valid.
  *
  * <p>A <em>partial</em> request proceeds in rounds instead. The ranges do all the validation, and
  * journal their rejections. Each further round sends the skipped rows under a session derived from
  * the request id. A retry gets the same rejections, even if their cause has passed, so it forms the
- * same parts in every round, and each of them counts once.
+ * same parts in every round, and each of them counts once. A retry that is not partial follows
+ * these rounds too, as soon as it meets such a rejection.
  */
 public final class RowRecorder {
 
   private static final int MAX_INCREMENTS = 10_000;
   private static final int REQUEST_ID_BYTES = 16;
   private static final long MAX_SEQUENCE = 1L << 53;
-
-  /** Violations of authorization, and of rules that no definition changes. */
-  private static final Set<ErrorReason> NEVER_VALID =
-      EnumSet.of(
-          ErrorReason.ERROR_REASON_NOT_PERMITTED,
-          ErrorReason.ERROR_REASON_BAD_KEY,
-          ErrorReason.ERROR_REASON_BAD_USER,
-          ErrorReason.ERROR_REASON_BAD_EVENT_ID);
 
   private final String clusterId;
   private final RangeTable table;
@@ -110,7 +101,14 @@ public final class RowRecorder {
                     Errors.reasonOf(Calls.toStatus(failure)), request.getIncrementsCount());
               }
             })
-        .thenCompose(namespace -> record(request, namespace, sender));
+        .thenCompose(namespace -> attempt(request, namespace, sender))
+        .thenApply(
+            outcomes -> {
+              if (!request.getPartial()) {
+                outcomes.failIfRejected();
+              }
+              return outcomes.response(request.getOutcomesByRow() || request.getPartial());
+            });
   }
 
   /** Checks a request as a whole, and finds its namespace. */
@@ -151,7 +149,7 @@ public final class RowRecorder {
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(notSent(request, failure)));
   }
 
-  private CompletableFuture<RecordResponse> record(
+  private CompletableFuture<RowOutcomes> attempt(
       RecordRequest request, NamespaceDefinition namespace, Sender sender) {
     RecordCall call = RecordCall.of(request, namespace, sender, clock.millis());
     if (request.getRequestId().isEmpty()
@@ -161,9 +159,11 @@ public final class RowRecorder {
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));
     }
     return (request.getPartial() ? sendRounds(0, call) : sendIfValid(call))
-        .thenCompose(sent -> unchanged.addTo(call))
-        .thenApply(
-            done -> call.outcomes().response(request.getOutcomesByRow() || request.getPartial()));
+        .thenCompose(
+            sent ->
+                call.outcomes().hadPartialAttempt()
+                    ? attempt(request.toBuilder().setPartial(true).build(), namespace, sender)
+                    : unchanged.addTo(call).thenApply(done -> call.outcomes()));
   }
 
   /** Sends the increments that have no outcome. Completes when all have one. */
@@ -191,7 +191,7 @@ public final class RowRecorder {
     }
     RecordRound round = new RecordRound(router, scheduler, call, 0);
     CompletableFuture<List<RangeBatch>> uncounted =
-        !violations.isEmpty() && mayHaveCounted(call, violations.values())
+        !violations.isEmpty() && call.fingerprint() != 0
             ? round.lookUp(parts)
             : CompletableFuture.completedFuture(parts);
     return uncounted.thenCompose(
@@ -199,21 +199,6 @@ public final class RowRecorder {
             rejectInvalid(rest, violations, call)
                 ? CompletableFuture.completedFuture(null)
                 : round.send(rest));
-  }
-
-  /**
-   * Whether an earlier attempt of an invalid request may have been valid. Otherwise it fails at
-   * once, even while a range is unavailable.
-   */
-  private static boolean mayHaveCounted(RecordCall call, Collection<BatchViolation> violations) {
-    NamespaceDefinition namespace = call.conversion().namespace();
-    return call.fingerprint() != 0
-        && violations.stream().noneMatch(violation -> NEVER_VALID.contains(violation.reason()))
-        && metrics(call.conversion().received()).stream()
-            .allMatch(
-                name ->
-                    namespace.containsDeletedMetrics(name)
-                        || Namespaces.metric(namespace, name).isPresent());
   }
 
   private static Set<String> metrics(RecordRequest request) {
