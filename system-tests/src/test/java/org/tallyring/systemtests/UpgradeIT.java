@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -26,7 +24,6 @@ import org.tallyring.systemtests.chaos.Replays;
 import org.tallyring.systemtests.chaos.SentJournal;
 import org.tallyring.systemtests.chaos.Verdict;
 import org.tallyring.systemtests.cluster.ProcessCluster;
-import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.process.PreviousRelease;
 import org.tallyring.systemtests.process.Processes;
@@ -88,7 +85,6 @@ final class UpgradeIT {
       cluster.holdFormat(true);
       cluster.replace(cluster.names(), null);
       awaitStatus(cluster, "the storage format is held at " + PreviousRelease.STORAGE_FORMAT);
-      assertDatedQuotaNeedsUpgrade(cluster);
       assertThat(cluster.tally().run("upgrade", "finalize").exitCode()).isZero();
       awaitStatus(cluster, "format " + StorageFormat.LATEST);
       // These writes switch the ranges, whose journals then have both formats.
@@ -99,7 +95,6 @@ final class UpgradeIT {
               .toString();
       assertThat(cluster.api().post("/v1/namespaces/default/events", events).status())
           .isEqualTo(200);
-      await().until(() -> datedQuota(cluster).status() == 200);
       cluster.replace(Tier.isSoak() ? cluster.names() : List.of("node-2"), null);
       assertCountedExactlyOnce(cluster, sent);
     }
@@ -113,21 +108,6 @@ final class UpgradeIT {
       reads.check(upgraded);
       reads.check(earlier);
     }
-  }
-
-  /** The previous release could not replay it. */
-  private static void assertDatedQuotaNeedsUpgrade(ProcessCluster cluster) {
-    assertThat(datedQuota(cluster).body().path("reason").asText()).isEqualTo("UPGRADE_REQUIRED");
-  }
-
-  private static ClusterApi.RestResponse datedQuota(ProcessCluster cluster) {
-    LocalDate today = LocalDate.now(ZoneOffset.UTC);
-    return cluster
-        .api()
-        .post(
-            "/v1/namespaces/default/events",
-            "{\"metric\":\"clicks\",\"key\":\"a\",\"maximum\":9,\"start\":\"%s\",\"end\":\"%s\"}"
-                .formatted(today.minusDays(1), today.plusDays(2)));
   }
 
   private static TallyringClient client(ProcessCluster cluster, String server, String namespace) {

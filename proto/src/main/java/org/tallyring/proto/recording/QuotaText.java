@@ -37,6 +37,11 @@ public final class QuotaText {
   public static final String LIMITS_RULE =
       "1 to " + MAX_LIMITS + " limits, each a maximum with its period, and no other maximum";
 
+  /** Explains why a quota with expired counts cannot be decided. */
+  public static final String NOT_RETAINED =
+      "the start of the quota's period expired before the retention was raised. Until the next"
+          + " period, use a later start or a shorter period";
+
   /** A span of this many buckets includes at most 5% more time than it should. */
   private static final int PRECISE_BUCKETS = 20;
 

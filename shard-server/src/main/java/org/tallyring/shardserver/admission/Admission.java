@@ -77,7 +77,7 @@ public final class Admission {
             batch ->
                 batch.prefetch.load(batch.namespace.getUid()) ? null : new Verdict.AwaitPrefetch(),
             new RowCheck(validator, dryRun, memory::checkRejection),
-            new QuotaCheck(pipeline::allowedFormat),
+            new QuotaCheck(engine.reads()),
             new PrefetchCheck(engine.history()),
             memory,
             // A definition can change counts, as a restore does, so it precedes the checks of

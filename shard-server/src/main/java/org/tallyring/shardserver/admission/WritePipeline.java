@@ -16,9 +16,6 @@ public interface WritePipeline {
   /** The time of a batch that is queued at a reading of {@link #now}. */
   Reading acceptance(Reading now);
 
-  /** The storage format in which the range will apply its next entry, or an older one. */
-  int allowedFormat();
-
   /** The size limit of a batch, in bytes. */
   int maxBatchBytes();
 

@@ -23,6 +23,7 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.ErrorReason;
@@ -37,7 +38,10 @@ import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.apply.QuotaReader.SpanCount;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.BucketWidth;
@@ -112,7 +116,7 @@ public final class CountsReader {
             <= 0;
   }
 
-  /** Reads a span as a quota does, unless an owner is of a release that cannot. */
+  /** Reads a span as a quota does, unless its base buckets have expired. */
   private CompletableFuture<GetCountsResponse> ofHits(
       GetCountsRequest request,
       TimeSelection selection,
@@ -134,27 +138,30 @@ public final class CountsReader {
     return query(request.getMetric(), ALL_TIME, quota, namespace, keys)
         .thenCompose(
             found ->
-                hasQuotas(found)
+                found.getNotKeptCount() == 0
                     ? CompletableFuture.completedFuture(
                         response(request, label(request, span, namespace, keys, now), found))
                     : ofBuckets.get());
   }
 
-  private static boolean hasQuotas(QueryCountsResponse found) {
-    return found.getQuotasCount() == found.getCountsCount();
-  }
+  /**
+   * The state of a quota.
+   *
+   * @param unprotected the keys whose quota the key TTL could refill
+   */
+  public record QuotaStates(Map<ByteString, RowCount> byKey, List<ByteString> unprotected) {}
 
   /** Reads the state of a valid quota for each of some valid keys. */
-  public CompletableFuture<Map<ByteString, RowCount>> quotas(
+  public CompletableFuture<QuotaStates> quotas(
       NamespaceDefinition namespace, String metric, Quota quota, List<ByteString> keys) {
     return query(metric, ALL_TIME, quota, namespace, fanOut.byRange(namespace, keys))
         .thenApply(
             found -> {
-              if (!hasQuotas(found)) {
+              if (found.getNotKeptCount() > 0) {
                 throw Errors.of(
-                    Code.FAILED_PRECONDITION,
-                    ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-                    "a shard before 0.9.0 cannot read a quota with a delta of 0. Upgrade all shards first");
+                    Code.NOT_FOUND,
+                    ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
+                    "maximum: " + QuotaText.NOT_RETAINED);
               }
               Map<ByteString, RowCount> byKey = new HashMap<>();
               for (int i = 0; i < found.getCountsCount(); i++) {
@@ -163,7 +170,7 @@ public final class CountsReader {
               if (!byKey.keySet().containsAll(keys)) {
                 throw DirectLookups.noOwner();
               }
-              return byKey;
+              return new QuotaStates(byKey, found.getUnprotectedKeysList());
             });
   }
 
@@ -275,19 +282,29 @@ public final class CountsReader {
       Quota quota,
       Map<Integer, List<ByteString>> keys) {
     BucketWidth width = NamespaceDirectory.bucketWidth(namespace, metric);
+    long uid = namespace.getUid();
     return (rangeId, engine) -> {
       QueryCountsResponse.Builder part = QueryCountsResponse.newBuilder();
       long now = clock.millis();
-      for (ByteString key : keys.getOrDefault(rangeId, List.of())) {
-        RowCount state =
-            engine.reads().quota(namespace.getUid(), metric, width, quota, key.toByteArray(), now);
-        long count =
-            quota.getLastMillis() == 0
-                ? state.getCount()
-                : engine.reads().count(namespace.getUid(), metric, quota, key.toByteArray(), now);
-        part.addQuotas(state).addCountsBuilder().setKey(key).setCount(count);
+      EngineReads reads = engine.reads();
+      if (reads.needsExpired(uid, metric, quota, now)) {
+        return part.addNotKept(KeptFrom.newBuilder().setRangeId(rangeId)).build();
       }
-      part.addRangesBuilder().setRangeId(rangeId);
+      CountQuality quality = CountQuality.EXACT;
+      for (ByteString key : keys.getOrDefault(rangeId, List.of())) {
+        byte[] bytes = key.toByteArray();
+        part.addQuotas(reads.quota(uid, metric, width, quota, bytes, now));
+        KeyCount.Builder found = part.addCountsBuilder().setKey(key);
+        if (quota.getLastMillis() > 0) {
+          SpanCount span = reads.count(uid, metric, quota, bytes, now);
+          found.setCount(span.count());
+          quality = quality.or(span.quality());
+        }
+        if (namespace.hasKeyTtlMillis() && reads.couldRefill(uid, width, quota, bytes, now)) {
+          part.addUnprotectedKeys(key);
+        }
+      }
+      QualityMessages.write(quality, part.addRangesBuilder().setRangeId(rangeId)::setQuality);
       return part.build();
     };
   }

@@ -80,7 +80,7 @@ public final class RowRecorder {
     this.clusterId = clusterId;
     this.table = table;
     this.router = router;
-    this.unchanged = new UnchangedCounts(counts, meters);
+    this.unchanged = new UnchangedCounts(counts, meters, call -> sendRounds(0, call));
     this.meters = meters;
     this.namespaces = namespaces;
     this.clock = clock;

@@ -10,7 +10,9 @@ import io.grpc.Status.Code;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
@@ -19,6 +21,7 @@ import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
+import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RowCount;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.admission.BatchResponses;
@@ -31,8 +34,11 @@ import org.tallyring.topology.name.KeyRules;
  * Returns the counts of increments that add nothing, such as an amount that rounds to 0, or a delta
  * of 0 with a quota. They have no row for a range to report on, so their keys are read after the
  * request's writes.
+ *
+ * @param send records the increments of a partial request
  */
-record UnchangedCounts(CountsReader reader, ShardMeters meters) {
+record UnchangedCounts(
+    CountsReader reader, ShardMeters meters, Function<RecordCall, CompletableFuture<Void>> send) {
 
   /** Each read is a call to a peer, and admission control sees the whole request as one call. */
   private static final int MAX_CONCURRENT_READS = 64;
@@ -97,7 +103,13 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
       List<Integer> indexes = entry.getValue();
       List<ByteString> keys =
           indexes.stream().map(index -> call.request().getIncrements(index).getKey()).toList();
-      var states = reader.quotas(namespace, read.metric, read.quota, keys);
+      var states =
+          reader
+              .quotas(namespace, read.metric, read.quota, keys)
+              .thenCompose(
+                  found ->
+                      protect(call, indexes.get(0), found.unprotected())
+                          .thenApply(sent -> found.byKey()));
       int scale = Namespaces.scale(namespace, read.metric);
       done =
           done.thenCompose(previous -> states)
@@ -112,6 +124,34 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
               .exceptionally(failure -> fail(call, indexes, failure));
     }
     return done;
+  }
+
+  /**
+   * Journals an increment's quota for some keys, as rows that cost 0. Like every decision, they
+   * defer the key TTL to the end of the period, so later reads in it write nothing. A key whose row
+   * is rejected is either above its maximum, and so protected too, or cannot be counted.
+   */
+  private CompletableFuture<Void> protect(RecordCall call, int index, List<ByteString> keys) {
+    Increment read = call.request().getIncrements(index);
+    RecordRequest.Builder rows = RecordRequest.newBuilder().setPartial(true);
+    for (ByteString key : keys) {
+      rows.addIncrementsBuilder()
+          .setKey(key)
+          .setMetric(read.getMetric())
+          .setLimited(read.getLimited());
+    }
+    RecordRequest request = rows.build();
+    RowOutcomes outcomes = new RowOutcomes(request, Set.of());
+    Conversion asRows =
+        new Conversion(call.conversion().namespace(), request, request, Map.of(), Set.of());
+    return send.apply(new RecordCall(asRows, 0, 0, call.sender(), outcomes))
+        .thenRun(
+            () -> {
+              Status error = outcomes.error();
+              if (error != null) {
+                throw Errors.fromProto(error);
+              }
+            });
   }
 
   private CompletableFuture<Void> read(RecordCall call, String metric, List<Integer> indexes) {
@@ -139,9 +179,11 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
   private @Nullable Void fail(RecordCall call, List<Integer> indexes, Throwable failure) {
     Status cause = Errors.toProto(Calls.toStatus(failure));
     ErrorReason reason = Errors.reasonOf(cause);
-    // The metric was deleted after the conversion. A plain request may be a duplicate as a whole,
+    // If the metric was deleted after the conversion, a plain request may be a duplicate as a
+    // whole,
     // which only its retry can find out.
-    if (reason == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND && call.request().getPartial()) {
+    if (reason == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED
+        || (reason == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND && call.request().getPartial())) {
       indexes.forEach(index -> call.outcomes().reject(index, reason, cause.getMessage()));
       meters.rejected(reason, indexes.size());
       return null;
@@ -149,13 +191,11 @@ record UnchangedCounts(CountsReader reader, ShardMeters meters) {
     call.outcomes()
         .leaveOut(
             indexes,
-            reason == ErrorReason.ERROR_REASON_UPGRADE_REQUIRED
-                ? cause
-                : Errors.toProto(
-                    Errors.of(
-                        Code.UNAVAILABLE,
-                        ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
-                        "cannot read the count. Retry: " + cause.getMessage())));
+            Errors.toProto(
+                Errors.of(
+                    Code.UNAVAILABLE,
+                    ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
+                    "cannot read the count. Retry: " + cause.getMessage())));
     return null;
   }
 }

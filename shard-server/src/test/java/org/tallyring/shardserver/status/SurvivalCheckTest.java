@@ -145,7 +145,7 @@ final class SurvivalCheckTest {
           .setZone(zones.get(id))
           .setBookieId(id)
           .setVoter(voters.contains(id) && !separateVoters)
-          .setStorageFormat(8)
+          .setStorageFormat(9)
           .setStoredReplicas(counted)
           .build();
     }
@@ -189,7 +189,7 @@ final class SurvivalCheckTest {
                   .toList(),
               NamespaceCatalog.EMPTY,
               live,
-              Maintenance.newBuilder().setStorageFormat(8).setReplicas(replicas).build());
+              Maintenance.newBuilder().setStorageFormat(9).setReplicas(replicas).build());
       GetStatusResponse report =
           GetStatusResponse.newBuilder()
               .addNodes(NodeStatus.newBuilder().setHeapBytes(heapPercent).setHeapLimitBytes(100))

@@ -14,10 +14,10 @@ import org.tallyring.testkit.Waits;
 /** Builds the release from which a rolling upgrade must work, from the git history. */
 public final class PreviousRelease {
 
-  public static final String VERSION = "0.8.0";
-  public static final int STORAGE_FORMAT = 8;
+  public static final String VERSION = "0.9.0";
+  public static final int STORAGE_FORMAT = 9;
 
-  private static final String COMMIT = "311d44c06b8657bbc9f59136f4e5cbbedd8a52ed";
+  private static final String COMMIT = "ddc66484e8bfeb2e0e43099b33eba9fea8bc2a59";
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(6);
 
   /** The program is moved last, so that an interrupted build is not reused. */

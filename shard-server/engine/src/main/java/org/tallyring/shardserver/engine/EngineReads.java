@@ -32,6 +32,7 @@ import org.tallyring.shardserver.engine.query.ScanReads;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.slot.CountQuality;
+import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -151,12 +152,31 @@ public final class EngineReads {
   }
 
   /** The count of a key in the span that a limit covers at the time of {@link #quota}. */
-  public long count(long namespaceUid, String metric, Quota span, byte[] key, long nowMillis) {
+  public QuotaReader.SpanCount count(
+      long namespaceUid, String metric, Quota span, byte[] key, long nowMillis) {
     return QuotaReader.count(
         state.metric(namespaceUid, metric),
         slot(namespaceUid, key),
         span,
         Math.max(nowMillis, state.time.millis()));
+  }
+
+  /** See {@link QuotaReader#needsExpired}. A sliding window has no such buckets. */
+  public boolean needsExpired(long namespaceUid, String metric, Quota quota, long nowMillis) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    MetricCounts counts = namespace == null ? null : namespace.metric(metric);
+    return namespace != null
+        && (counts == null || counts.log() == null)
+        && QuotaReader.needsExpired(namespace, quota, Math.max(nowMillis, state.time.millis()));
+  }
+
+  /** Whether a key TTL could refill a key's quota, because no decision has deferred it. */
+  public boolean couldRefill(
+      long namespaceUid, BucketWidth width, Quota quota, byte[] key, long nowMillis) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    KeyActivity activity = namespace == null ? null : namespace.activity();
+    int day = activity == null ? KeyActivity.NEVER : activity.lastDay(slot(namespaceUid, key));
+    return QuotaReader.outlasts(day, width, quota, Math.max(nowMillis, state.time.millis()));
   }
 
   private int slot(long namespaceUid, byte[] key) {

@@ -53,11 +53,12 @@ public enum Feature {
   RECOVERED_BATCHES(8),
   /** An increment ends no incident with the windows of an outage that is not yet journaled. */
   PENDING_OUTAGES(8),
-
-  /** Quotas between two dates. */
-  DATED_QUOTAS(9),
   /** Of several restored copies of a keyless event id, the last one stays. */
-  LAST_RESTORED_ID(9);
+  LAST_RESTORED_ID(9),
+  /** The span of a quota excludes the retained hits that are dated after its time. */
+  SPANS_UNTIL_NOW(10),
+  /** A quota whose dates have not begun can be retried when they do. */
+  EARLY_QUOTA_DATES(10);
 
   private final int format;
 

@@ -10,13 +10,13 @@ public final class StorageFormat {
   public static final int INITIAL = 2;
 
   /** The format of the previous release, and so the oldest that this release writes. */
-  public static final int OLDEST_WRITTEN = 8;
+  public static final int OLDEST_WRITTEN = 9;
 
   /** The oldest format whose release can restore a backup of this one. */
   public static final int OF_BACKUPS = 6;
 
   /** The newest format that this release reads. */
-  public static final int LATEST = 9;
+  public static final int LATEST = 10;
 
   private StorageFormat() {}
 }

@@ -145,7 +145,8 @@ class AmountsModelTest {
     }
 
     private void passTime() {
-      now += pick(List.of(1_000L, MINUTE, 20 * MINUTE, 5 * HOUR, 2 * DAY));
+      long untilLastMinutes = Math.floorMod(-now - 4 * MINUTE, DAY);
+      now += pick(List.of(1_000L, MINUTE, 20 * MINUTE, 5 * HOUR, 2 * DAY, untilLastMinutes));
     }
 
     private void flush() {
@@ -313,9 +314,10 @@ class AmountsModelTest {
         Quota.Builder quota = Quota.newBuilder().setMaximum(random.nextInt(25));
         if (random.nextInt(4) == 0) {
           LocalDate today = LocalDate.ofInstant(Instant.ofEpochMilli(now), ZoneOffset.UTC);
+          boolean early = DAY - now % DAY <= 5 * MINUTE && random.nextBoolean();
           quota
-              .setStartDate(today.minusDays(random.nextInt(70)).toString())
-              .setEndDate(today.plusDays(1 + random.nextInt(40)).toString());
+              .setStartDate(today.plusDays(early ? 1 : -random.nextInt(70)).toString())
+              .setEndDate(today.plusDays((early ? 2 : 1) + random.nextInt(40)).toString());
         } else if (random.nextBoolean()) {
           quota.setPer(pick(QuotaText.WINDOWS));
         } else {
@@ -368,8 +370,10 @@ class AmountsModelTest {
                     ChronoUnit.CENTURIES);
           };
       boolean dated = !quota.getStartDate().isEmpty();
-      long start =
+      long begins =
           dated ? midnight(quota.getStartDate()) : window.getKey().toInstant().toEpochMilli();
+      // A period that has not begun includes today.
+      long start = begins > now ? today.toInstant().toEpochMilli() : begins;
       Predicate<Counted> within =
           each -> each.metric.equals("calls") && each.key.equals(key) && each.time >= start;
       if (usedIds.contains(id)) {
@@ -394,7 +398,7 @@ class AmountsModelTest {
         long room = quota.getMaximum() - delta;
         long passesAt =
             quota.getLastMillis() == 0
-                ? endOfWindow
+                ? (begins > now ? begins : endOfWindow)
                 : counted.stream()
                         .filter(within)
                         .mapToLong(each -> each.time / MINUTE * MINUTE + MINUTE)

@@ -30,7 +30,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
 
-/** Quota decisions against a plain list of hits. A journal of format 4 must replay as it did. */
+/** Quota decisions against a plain list of hits. An older journal must replay as it did. */
 class RateLimiterTest {
   private static final long SECOND = 1_000;
   private static final long MINUTE = 60 * SECOND;
@@ -73,6 +73,11 @@ class RateLimiterTest {
     for (int call = 0; call < 3_000; call++) {
       pace = call % 50 == 0 ? 10 << random.nextInt(11) : pace;
       now += random.nextInt(pace);
+      if (random.nextInt(40) == 0) {
+        long ahead = now + random.nextInt(random.nextBoolean() ? 2_000 : 90_000);
+        recordAt(ahead, 3);
+        hits.add(new Hit(ahead, 3));
+      }
       long delta = random.nextInt(5) == 0 ? random.nextInt(12) : 1;
       long wait = waitFor(delta, limits);
       if (wait == 0) {
@@ -221,6 +226,44 @@ class RateLimiterTest {
     assertThat(acquire(0, last(100, MINUTE)).getCount()).isEqualTo(usage);
   }
 
+  @ParameterizedTest
+  @CsvSource({"horizon, 10, 0", "horizon, 9, 7", "sliding, 10, 0", "sliding, 9, 0"})
+  void aSpanExcludesAnEventUntilItsTime(String setup, int format, long usage) {
+    cluster = new ModelCluster(1, format, 0);
+    define(setup);
+    now = (now / MINUTE + 1) * MINUTE + 10 * SECOND;
+    recordAt(now + 30 * SECOND, 7);
+
+    assertThat(acquire(0, last(100, SECOND)).getCount()).isEqualTo(usage);
+    now += 30 * SECOND;
+    assertThat(acquire(0, last(100, SECOND)).getCount()).isEqualTo(7);
+    now += SECOND;
+    assertThat(acquire(0, last(100, SECOND)).getCount()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 0, 0", "10, 20, 31", "9, 0, 31"})
+  void aPeriodThatIsSentEarlyPassesWhenItBegins(int format, long usedAhead, int moreDays) {
+    cluster = new ModelCluster(1, format, 0);
+    define("1m");
+    LocalDate start = LocalDate.ofEpochDay(now / DAY + 1);
+    Quota next =
+        Quota.newBuilder()
+            .setMaximum(20)
+            .setStartDate(start.toString())
+            .setEndDate(start.plusDays(31).toString())
+            .build();
+    now = start.toEpochDay() * DAY - 3 * MINUTE;
+    record(KEY, 20);
+    if (usedAhead > 0) {
+      recordAt(now + 4 * MINUTE, usedAhead);
+    }
+
+    assertThat(acquire(1, next).getRetryAfterMillis()).isEqualTo(3 * MINUTE + moreDays * DAY);
+    now += 3 * MINUTE;
+    assertThat(passes(1, next)).isEqualTo(usedAhead == 0);
+  }
+
   @Test
   void aSwapLiftsAQuotaInFormat4() {
     cluster = new ModelCluster(1, 4, 0);
@@ -317,8 +360,10 @@ class RateLimiterTest {
 
   private long used(Quota limit, long time) {
     long sum = 0;
+    long monthEnd = new Hit(now, 0).monthEnd;
     for (Hit hit : hits) {
-      sum += expiry(hit, limit) > time ? hit.delta : 0;
+      boolean begun = limit.getLastMillis() > 0 ? hit.time <= now : hit.monthEnd <= monthEnd;
+      sum += begun && expiry(hit, limit) > time ? hit.delta : 0;
     }
     return sum;
   }
@@ -331,7 +376,9 @@ class RateLimiterTest {
       }
       long passesAt =
           LongStream.concat(LongStream.of(now), hits.stream().mapToLong(hit -> expiry(hit, limit)))
-              .filter(time -> time >= now && used(limit, time) + delta <= limit.getMaximum())
+              .filter(time -> time >= now)
+              .sorted()
+              .filter(time -> used(limit, time) + delta <= limit.getMaximum())
               .findFirst()
               .orElseThrow();
       longest = Math.max(longest, passesAt - now);
@@ -353,6 +400,12 @@ class RateLimiterTest {
 
   private void record(String key, long delta) {
     cluster.record(0, Batches.batch().acceptedAt(now).row("calls", key, delta, now).accepted());
+  }
+
+  private void recordAt(long time, long delta) {
+    cluster.record(
+        cluster.rangeOf(KEY),
+        Batches.batch().acceptedAt(now).row("calls", KEY, delta, time).accepted());
   }
 
   private RowResults decide(long delta, Quota quota) {

@@ -234,11 +234,6 @@ public final class RangeIntake implements WritePipeline {
   }
 
   @Override
-  public int allowedFormat() {
-    return journal.allowedFormat();
-  }
-
-  @Override
   public int maxBatchBytes() {
     return journal.maxEntryBytes() - PendingWrite.Batch.ENVELOPE_BYTES;
   }

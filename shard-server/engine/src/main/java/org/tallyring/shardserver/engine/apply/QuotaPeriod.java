@@ -8,11 +8,14 @@ import org.tallyring.proto.recording.QuotaResults;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
+import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.strategy.HitLog;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.Interval;
@@ -33,6 +36,12 @@ final class QuotaPeriod {
   private final long nowMillis;
   private final boolean strict;
 
+  /** Whether hits that are dated after {@link #nowMillis} are excluded. */
+  private final boolean endsNow;
+
+  /** When a period between dates begins, if that is still ahead; otherwise 0. */
+  private final long beginsMillis;
+
   /** 0 for a calendar window. */
   private final long spanMillis;
 
@@ -47,16 +56,16 @@ final class QuotaPeriod {
   /** Null without a horizon, and for a span beyond it. */
   private final @Nullable HitLog hits;
 
-  QuotaPeriod(MetricCounts metric, Quota limit, long nowMillis, boolean strict) {
+  QuotaPeriod(MetricCounts metric, Quota limit, long nowMillis, int format) {
     this.metric = metric;
     this.width = metric.bucketWidth();
     this.spanMillis = limit.getLastMillis();
     this.nowMillis = nowMillis;
-    this.strict = strict;
-    period =
-        spanMillis > 0
-            ? untilNow(BASE, nowMillis - spanMillis + 1)
-            : window(limit, width, nowMillis);
+    strict = Feature.STRICT_QUOTAS.isIn(format);
+    endsNow = spanMillis > 0 && Feature.SPANS_UNTIL_NOW.isIn(format);
+    long begins = QuotaDates.areIn(limit) ? QuotaDates.of(limit).startMillis(width.calendar()) : 0;
+    beginsMillis = begins > nowMillis && Feature.EARLY_QUOTA_DATES.isIn(format) ? begins : 0;
+    period = buckets(limit, width, nowMillis);
     endMillis = endMillis(limit, width, nowMillis);
     startMillis = spanMillis > 0 ? nowMillis - spanMillis + 1 : period.startMillis();
     HitLog log = metric.retainedHits();
@@ -70,10 +79,14 @@ final class QuotaPeriod {
     }
     return limit.getLastMillis() > 0 || limit.getPer() == Window.WINDOW_ALL
         ? 0
-        : window(limit, width, nowMillis).endMillis();
+        : buckets(limit, width, nowMillis).endMillis();
   }
 
-  private static Interval window(Quota limit, BucketWidth width, long nowMillis) {
+  /** The buckets that a limit reads. */
+  static Interval buckets(Quota limit, BucketWidth width, long nowMillis) {
+    if (limit.getLastMillis() > 0) {
+      return between(BASE, width, nowMillis - limit.getLastMillis() + 1, nowMillis);
+    }
     if (QuotaDates.areIn(limit)) {
       // With today, or a caller whose clock differs at the reset would add to no period that it
       // reads.
@@ -95,7 +108,9 @@ final class QuotaPeriod {
     return new Interval(level, width, start, minutes.end(level, start));
   }
 
-  private Interval untilNow(WindowLevel level, long fromMillis) {
+  /** From the bucket of one time to that of now, or to its own if it is later. */
+  private static Interval between(
+      WindowLevel level, BucketWidth width, long fromMillis, long nowMillis) {
     long end = width.end(level, width.start(level, Math.max(fromMillis, nowMillis)));
     return new Interval(level, width, width.start(level, fromMillis), end);
   }
@@ -109,15 +124,20 @@ final class QuotaPeriod {
         : metric.reads().countWithin(period, slot);
   }
 
-  /** The plain sum of a span, which is less than its usage if a refund has outlasted its charge. */
-  long sum(int slot) {
-    long ofBuckets = metric.reads().countWithin(period, slot);
-    if (hits == null) {
-      return ofBuckets;
-    }
-    return isDropped(startMillis) || metric.log() != null
-        ? hits.sum(slot, startMillis, period.endMillis())
-        : ofBuckets - hits.sum(slot, period.startMillis(), startMillis);
+  /**
+   * The plain sum of a span, which is less than its usage if a refund has outlasted its charge.
+   * Increments from before the horizon was set have no hits, so they may lie outside the span.
+   */
+  QuotaReader.SpanCount sum(int slot) {
+    boolean dropped = isDropped(startMillis);
+    Interval read = dropped ? between(WindowLevel.HOUR, width, startMillis, nowMillis) : period;
+    long withoutHits =
+        metric.reads().countWithin(read, slot)
+            - (hits == null ? 0 : hits.sum(slot, read.startMillis(), read.endMillis()));
+    return new QuotaReader.SpanCount(
+        (hits == null ? 0 : hits.sum(slot, startMillis, nowMillis + 1))
+            + (dropped ? 0 : withoutHits),
+        metric.reads().quality(read).plus(CountQuality.withMaxError(AbsoluteSum.of(withoutHits))));
   }
 
   private long usageFrom(int slot, long fromMillis) {
@@ -127,7 +147,7 @@ final class QuotaPeriod {
     boolean dropped = isDropped(fromMillis);
     Interval read =
         dropped || fromMillis > startMillis
-            ? untilNow(dropped ? WindowLevel.HOUR : BASE, fromMillis)
+            ? between(dropped ? WindowLevel.HOUR : BASE, width, fromMillis, nowMillis)
             : period;
     long sum = 0;
     long usage = 0;
@@ -136,12 +156,20 @@ final class QuotaPeriod {
       sum += count;
       usage = Math.max(0, LongMath.saturatedAdd(usage, count));
     }
+    if (hits == null || dropped) {
+      return usage;
+    }
+    long until = endOfHits(fromMillis, read.endMillis());
     // Only the buckets have the increments from before the horizon was set.
-    return hits == null || dropped
-        ? usage
-        : Math.max(
-            hits.usage(slot, fromMillis, read.endMillis()),
-            sum - hits.sum(slot, read.startMillis(), fromMillis));
+    return Math.max(
+        hits.usage(slot, fromMillis, until),
+        sum
+            - hits.sum(slot, read.startMillis(), fromMillis)
+            - hits.sum(slot, until, read.endMillis()));
+  }
+
+  private long endOfHits(long fromMillis, long endOfBuckets) {
+    return endsNow ? Math.max(fromMillis, nowMillis + 1) : endOfBuckets;
   }
 
   /** Whether a swap has dropped the base bucket of a time, so that only its hour has the counts. */
@@ -170,6 +198,13 @@ final class QuotaPeriod {
     if (target < 0 || period.level() == WindowLevel.ALL) {
       return QuotaResults.NEVER;
     }
+    if (beginsMillis > 0) {
+      // Until then the period includes today, whose counts belong to the previous one.
+      Interval dates = new Interval(WindowLevel.DAY, width, beginsMillis, period.endMillis());
+      if (metric.reads().countWithin(dates, slot) <= target) {
+        return beginsMillis - nowMillis;
+      }
+    }
     return spanMillis == 0 ? endMillis - nowMillis : firstStart(slot, target) - startMillis;
   }
 
@@ -180,6 +215,10 @@ final class QuotaPeriod {
 
   /** The last UTC day on which a quota reads an increment that counts now. */
   int lastDay() {
+    return lastDay(period, spanMillis);
+  }
+
+  static int lastDay(Interval period, long spanMillis) {
     return period.level() == WindowLevel.ALL
         ? Integer.MAX_VALUE
         : KeyActivity.dayOf(period.endMillis() - 1 + spanMillis);
@@ -193,7 +232,10 @@ final class QuotaPeriod {
     if (log != null
         && !isDropped(startMillis)
         && log.sum(slot, period.startMillis(), end) == metric.reads().countWithin(period, slot)) {
-      return search(BucketWidth.MILLISECOND, end, (from, to) -> log.usage(slot, to, end) <= target);
+      return search(
+          BucketWidth.MILLISECOND,
+          end,
+          (from, to) -> log.usage(slot, to, endOfHits(to, end)) <= target);
     }
     BucketWidth step = log == null ? width : BucketWidth.MILLISECOND;
     return search(step, end, (from, to) -> usageFrom(slot, to) <= target);

@@ -134,7 +134,8 @@ final class RowDecisions {
           if (limit.lastMillis > 0 || limit.per == Window.WINDOW_WEEK) {
             metric(row).noteQuotaSpan(Math.max(1, limit.lastMillis));
           }
-          QuotaPeriod period = new QuotaPeriod(metric(row), quota, nowMillis, strict);
+          QuotaPeriod period =
+              new QuotaPeriod(metric(row), quota, nowMillis, namespace.history().format());
           if (QuotaDates.areIn(quota)) {
             metric(row).noteQuotaDates(period.lengthMillis());
           }

@@ -37,6 +37,11 @@ public final class KeyActivity {
     days[slot] = Math.max(days[slot], day);
   }
 
+  /** The day of a key's latest activity, or {@link #NEVER}. */
+  public int lastDay(int slot) {
+    return slot == KeyTable.NO_SLOT || isUntracked(slot) ? NEVER : days[slot];
+  }
+
   /** Sets the day of all keys that have none. */
   void noteUntracked(KeyTable keys, int day) {
     for (int slot = 0; slot < keys.size(); slot++) {

@@ -137,7 +137,7 @@ public final class NamespaceCounts {
     return definition == null ? UNDEFINED : definition.getRevision();
   }
 
-  Calendar calendar() {
+  public Calendar calendar() {
     return calendar;
   }
 
