@@ -4,17 +4,23 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
  * Charges the bytes of one request to a share of the process's heap. The shares are small, because
- * a request is on the heap several times until it ends. A lone request always fits. Thread-safe.
+ * a request is on the heap several times until it ends. A tenant may hold twice as much of a share
+ * as remains free, so it always leaves room for others. A lone request always fits. Thread-safe.
  */
 public final class RequestMemory {
-  public static final int MAX_TINY_BYTES = 4 << 10;
-  public static final int MAX_SMALL_BYTES = 64 << 10;
+  /** The tenant of requests without a valid credential. */
+  public static final String ANONYMOUS = "(anonymous)";
+
+  static final int MAX_TINY_BYTES = 4 << 10;
+  static final int MAX_SMALL_BYTES = 64 << 10;
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   // Separate, so that neither bulk writers nor the streams to a failed shard displace others.
@@ -22,18 +28,45 @@ public final class RequestMemory {
   private static final Share SMALL = new Share(16);
   private static final Share LARGE = new Share(32);
   private static final Share STREAMED = new Share(16);
+  private static final Share UNAUTHENTICATED = new Share(64);
 
   private static final class Share {
-    final long limit;
-    final AtomicLong used = new AtomicLong();
+    /** The most that one tenant can hold. All together stay below 1.5 times that. */
+    private final long limit;
+
+    @GuardedBy("this")
+    private final Map<String, Long> tenants = new HashMap<>();
+
+    @GuardedBy("this")
+    private long used;
 
     Share(int heapDivisor) {
       limit = Runtime.getRuntime().maxMemory() / heapDivisor;
     }
+
+    synchronized boolean tryTake(String tenant, long bytes) {
+      long held = tenants.getOrDefault(tenant, 0L) + bytes;
+      if (used > 0 && held > 3 * limit - 2 * (used + bytes)) {
+        return false;
+      }
+      tenants.put(tenant, held);
+      used += bytes;
+      return true;
+    }
+
+    synchronized void giveBack(String tenant, long bytes) {
+      tenants.computeIfPresent(tenant, (name, held) -> held == bytes ? null : held - bytes);
+      used -= bytes;
+    }
   }
 
+  private final boolean streamed;
+
   @GuardedBy("this")
-  private Share share;
+  private String tenant = "";
+
+  @GuardedBy("this")
+  private @Nullable Share share;
 
   @GuardedBy("this")
   private long bytes;
@@ -43,16 +76,24 @@ public final class RequestMemory {
 
   /** Starts the charge of a unary request. */
   public RequestMemory() {
-    this(TINY);
+    this(false);
   }
 
-  private RequestMemory(Share share) {
-    this.share = share;
+  private RequestMemory(boolean streamed) {
+    this.streamed = streamed;
   }
 
   /** Starts the charge of a message that waits in its stream. */
   public static RequestMemory ofStreamedMessage() {
-    return new RequestMemory(STREAMED);
+    return new RequestMemory(true);
+  }
+
+  /** Moves the charge to a tenant. Fails as {@link #add} does. */
+  public synchronized void assignTo(String owner) {
+    long held = bytes;
+    clear();
+    tenant = owner;
+    add(held);
   }
 
   /**
@@ -61,18 +102,13 @@ public final class RequestMemory {
    * @throws StatusRuntimeException OVERLOADED if they do not fit; all bytes are then released
    */
   public synchronized void add(long more) {
-    if (released) {
+    long total = bytes + more;
+    if (released || total == 0) {
       return;
     }
-    long total = bytes + more;
-    Share fitting = total <= MAX_TINY_BYTES ? TINY : total <= MAX_SMALL_BYTES ? SMALL : LARGE;
-    if (share != STREAMED && share != fitting) {
-      clear();
-      share = fitting;
-    }
-    long used = share.used.addAndGet(total - bytes);
-    bytes = total;
-    if (used > share.limit && used > bytes) {
+    clear();
+    Share fitting = shareOf(total);
+    if (fitting != null && !fitting.tryTake(tenant, total)) {
       release();
       throw Errors.retryable(
           Status.Code.RESOURCE_EXHAUSTED,
@@ -80,11 +116,28 @@ public final class RequestMemory {
           "the server has no heap for another request of this size; retry later, send fewer at once, or raise TALLY_HEAP",
           RETRY_DELAY);
     }
+    share = fitting;
+    bytes = total;
+  }
+
+  @GuardedBy("this")
+  private @Nullable Share shareOf(long total) {
+    if (tenant.equals(ANONYMOUS)) {
+      // Health checks and logins must pass while other anonymous requests fill their share.
+      return total <= MAX_TINY_BYTES ? null : UNAUTHENTICATED;
+    }
+    if (streamed) {
+      return STREAMED;
+    }
+    return total <= MAX_TINY_BYTES ? TINY : total <= MAX_SMALL_BYTES ? SMALL : LARGE;
   }
 
   /** Releases all bytes, so that the next message of a stream can be charged. */
   public synchronized void clear() {
-    share.used.addAndGet(-bytes);
+    if (share != null) {
+      share.giveBack(tenant, bytes);
+      share = null;
+    }
     bytes = 0;
   }
 

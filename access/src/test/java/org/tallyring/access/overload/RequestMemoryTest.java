@@ -1,9 +1,12 @@
 package org.tallyring.access.overload;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -17,10 +20,39 @@ final class RequestMemoryTest {
 
   /** Charges a request that arrives in two pieces. */
   private void receive(int bytes) {
+    receive("shop", bytes);
+  }
+
+  private void receive(String tenant, int bytes) {
     RequestMemory request = new RequestMemory();
+    request.assignTo(tenant);
     requests.add(request);
     request.add(1);
     request.add(bytes - 1);
+  }
+
+  /** Returns how many requests of 1 MiB fit. */
+  private int fill(String tenant) {
+    int fitting = 0;
+    while (catchThrowable(() -> receive(tenant, 1 << 20)) == null) {
+      fitting++;
+    }
+    return fitting;
+  }
+
+  @Test
+  void eachTenantLeavesRoomForAnotherWithinATotal() {
+    long limit = Runtime.getRuntime().maxMemory() / 32 >> 20;
+
+    assertThat(fill(RequestMemory.ANONYMOUS)).isEqualTo(limit / 2);
+    receive(RequestMemory.ANONYMOUS, RequestMemory.MAX_TINY_BYTES);
+    int first = fill("first");
+    int second = fill("second");
+    int others = IntStream.range(0, 100).map(i -> fill("tenant-" + i)).sum();
+
+    assertThat(first).isEqualTo(limit);
+    assertThat(second).isGreaterThanOrEqualTo(first / 3);
+    assertThat(first + second + others).isLessThan((int) (1.5 * (limit + 1)));
   }
 
   @Test

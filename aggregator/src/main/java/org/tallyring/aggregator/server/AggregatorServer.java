@@ -144,7 +144,7 @@ public final class AggregatorServer implements AutoCloseable {
             .http1MaxHeaderSize(limits.headerBytes())
             .http2MaxHeaderListSize(limits.headerBytes())
             .http2MaxResetFramesPerWindow(limits.maxResets(), ServerLimits.RESET_WINDOW_SECONDS)
-            // Streams are unbounded; unary calls are limited by their message size.
+            // Streams are unbounded. RestLimit bounds the other gRPC calls, with a gRPC status.
             .maxRequestLength(0)
             .childChannelPipelineCustomizer(
                 pipeline -> {
@@ -168,7 +168,8 @@ public final class AggregatorServer implements AutoCloseable {
                         new CallLimitInterceptor(inFlight),
                         shutdown)
                     .exceptionHandler(new GrpcErrors())
-                    .build());
+                    .build(),
+                List.of(StreamedRequests::new));
     services.addRest(builder, inFlight, streams, denials);
     // Evaluated once, because it may resolve a host name.
     Optional<String> securityWarning = security.warning(config.host());

@@ -32,7 +32,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,10 +70,6 @@ final class ServerLimitsTest {
 
   @BeforeEach
   void start() {
-    start(new ServerLimits(CALLS, CONNECTIONS, HEADER_BYTES));
-  }
-
-  private void start(ServerLimits limits) {
     server =
         AggregatorServer.start(
             new AggregatorConfig(
@@ -85,7 +80,7 @@ final class ServerLimitsTest {
                 metrics,
                 Set.of(),
                 ServerSecurity.NONE,
-                limits));
+                new ServerLimits(CALLS, CONNECTIONS, HEADER_BYTES)));
     channel =
         Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
             .build();
@@ -155,35 +150,17 @@ final class ServerLimitsTest {
 
   @Test
   void largeBodiesInFlightAreLimitedToAShareOfTheHeap() throws Exception {
-    stop();
-    metrics.clear();
-    start(new ServerLimits(1_000, 1_000, HEADER_BYTES));
     int bytes = 4 << 20;
-    long fitting = Runtime.getRuntime().maxMemory() / 32 / bytes;
-    List<Socket> uploads = new ArrayList<>();
+    RequestMemory others = new RequestMemory();
+    others.add(Runtime.getRuntime().maxMemory());
     try {
-      for (int i = 0; i < fitting; i++) {
-        Socket upload = new Socket(InetAddress.getLoopbackAddress(), server.port());
-        uploads.add(upload);
-        String head =
-            "POST /v1/namespaces HTTP/1.1\r\nhost: localhost\r\ncontent-length: "
-                + bytes
-                + "\r\n\r\n";
-        upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
-      }
-      await().until(() -> gauge("tallyring.calls") == fitting);
-
-      await()
-          .untilAsserted(
-              () -> assertThat(postInvalid(bytes).body()).contains("OVERLOADED", "TALLY_HEAP"));
+      assertThat(postInvalid(bytes).body()).contains("OVERLOADED", "TALLY_HEAP");
       assertThat(postInvalid(1_000).statusCode()).isEqualTo(400);
       assertOtherFramingsAreRejected(new byte[bytes]);
     } finally {
-      for (Socket upload : uploads) {
-        upload.close();
-      }
+      others.release();
     }
-    await().until(() -> postInvalid(bytes).statusCode() == 400);
+    assertThat(postInvalid(bytes).statusCode()).isEqualTo(400);
   }
 
   private void assertOtherFramingsAreRejected(byte[] body) throws Exception {

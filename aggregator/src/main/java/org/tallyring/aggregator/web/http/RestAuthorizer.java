@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import com.linecorp.armeria.server.annotation.AnnotatedService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.netty.util.AttributeKey;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
@@ -40,6 +41,9 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
   private static final AttributeKey<AuthorizationContext> AUTHORIZATION =
       AttributeKey.valueOf("tallyring-authorization");
 
+  private static final AttributeKey<Authenticator> AUTHENTICATOR =
+      AttributeKey.valueOf("tallyring-authenticator");
+
   private final Authenticator authenticator;
 
   private RestAuthorizer(HttpService service, Authenticator authenticator) {
@@ -56,6 +60,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
+    context.setAttr(AUTHENTICATOR, authenticator);
     // A CORS preflight carries no token.
     if (context.method() == HttpMethod.OPTIONS
         || context.config().service().as(GrpcService.class) != null) {
@@ -136,6 +141,18 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
   public static Caller callerOf(ServiceRequestContext context) {
     Caller caller = context.attr(CALLER);
     return caller == null ? Caller.ANYBODY : caller;
+  }
+
+  /** Identifies a caller without failing the request. Returns null if the credential is invalid. */
+  static @Nullable Caller identify(ServiceRequestContext context, @Nullable String credential) {
+    Authenticator authenticator = context.attr(AUTHENTICATOR);
+    try {
+      return authenticator == null
+          ? Caller.ANYBODY
+          : authenticator.identify(credential, context.sslSession());
+    } catch (StatusRuntimeException unauthenticated) {
+      return null;
+    }
   }
 
   /** Returns null if the request needed no credential. */

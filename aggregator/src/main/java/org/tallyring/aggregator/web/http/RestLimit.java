@@ -1,46 +1,60 @@
 package org.tallyring.aggregator.web.http;
 
 import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.util.SafeCloseable;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import com.linecorp.armeria.server.annotation.AnnotatedService;
 import com.linecorp.armeria.server.grpc.GrpcService;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Caller;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.Role;
 import org.tallyring.access.overload.CallClass;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.grpc.RequestCharges;
 import org.tallyring.proto.call.Tasks;
-import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.topology.name.NameRules;
 
 /**
- * Admits REST requests before their bodies are read: by the limit on calls in flight, by admission
- * control, and by the heap for bodies. gRPC calls share all three, but have their own interceptors.
+ * Reads the body of each request within the heap of its tenant, and admits REST requests: by the
+ * limit on calls in flight, and by admission control. gRPC calls have interceptors for those two.
+ *
+ * <p>A request queues only once it has arrived. An unread body would use up the flow-control window
+ * of its HTTP/2 connection, and so stall the admitted requests.
  */
 public final class RestLimit extends SimpleDecoratingHttpService {
   /** Probes are exempt, or a supervisor would restart a server that is merely busy. */
   private static final Set<String> EXEMPT_PATHS =
       Set.of("/livez", "/readyz", "/healthz", "/metrics");
 
-  /** Their namespace is in the body, and not authorized yet. So they all share one queue. */
-  private static final Set<String> SEGMENT_PATHS = Set.of("/v1/batch", "/v1/track");
+  /** Any other anonymous route with a body is one of Segment's, and takes a write key. */
+  private static final String LOGIN_PATH = "/v1/session";
 
   private static final int MAX_AWAITED_BYTES = 16 << 10;
-
-  private static final String RECORD_STREAM =
-      "/" + CounterServiceGrpc.getRecordStreamMethod().getFullMethodName();
 
   /** There are only a few, and rendering one would cost more than the rest of a rejection. */
   private static final Map<StatusRuntimeException, AggregatedHttpResponse> REJECTIONS =
@@ -61,8 +75,11 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
-    if (context.config().service().as(GrpcService.class) != null) {
-      return serveGrpc(context, request);
+    GrpcService grpc = context.config().service().as(GrpcService.class);
+    if (grpc != null) {
+      return grpc.exchangeType(context.routingContext()).isRequestStreaming()
+          ? serveStream(context, request)
+          : serveMessage(context, request);
     }
     if (EXEMPT_PATHS.contains(context.path())) {
       return unwrap().serve(context, request);
@@ -70,104 +87,194 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     calls.begin();
     RequestMemory memory = new RequestMemory();
     RequestCharges.set(context, memory);
-    CompletableFuture<?> ended = context.log().whenComplete();
     var unused =
-        ended.thenRun(
-            () -> {
-              calls.end();
-              memory.release();
-            });
-    HttpRequest charged = charge(context, request, memory);
-    CallClass kind = classOf(context, request);
-    if (kind == null) {
-      return unwrap().serve(context, charged);
+        context
+            .log()
+            .whenComplete()
+            .thenRun(
+                () -> {
+                  calls.end();
+                  memory.release();
+                });
+    AnnotatedService route = context.config().service().as(AnnotatedService.class);
+    if (route == null) {
+      // No such service reads a body.
+      return unwrap().serve(context, request);
     }
+    if (request.isEmpty()) {
+      return admit(context, request, route, null);
+    }
+    Permission own = route.method().getAnnotation(Permission.class);
+    boolean anonymous = own != null && own.value() == RequiredPermission.Scope.ANONYMOUS;
+    String namespace = context.pathParam("namespace");
+    memory.assignTo(anonymous || namespace == null ? callerTenant(context, anonymous) : namespace);
+    Function<HttpData, HttpResponse> arrived =
+        body -> {
+          String keyed = null;
+          if (anonymous && !context.path().equals(LOGIN_PATH)) {
+            keyed = namespaceOfWriteKey(context, body);
+            memory.assignTo(keyed);
+          }
+          return admit(context, HttpRequest.of(request.headers(), body), route, keyed);
+        };
+    return HttpResponse.of(
+        read(context, request, memory).thenApply(context.makeContextAware(arrived)));
+  }
+
+  /**
+   * Starts, queues or rejects a request that has arrived.
+   *
+   * @param keyed the namespace of its write key; null if its route takes none
+   */
+  private HttpResponse admit(
+      ServiceRequestContext context,
+      HttpRequest request,
+      AnnotatedService route,
+      @Nullable String keyed) {
+    PermissionOf rpc = route.method().getAnnotation(PermissionOf.class);
+    String method = keyed != null ? "Record" : rpc != null ? rpc.value() : "";
+    CallClass kind = classOf(method, request.path(), request.headers().contentLength());
+    if (kind == null) {
+      return start(context, request);
+    }
+    CompletableFuture<?> ended = context.log().whenComplete();
     CompletableFuture<HttpResponse> response = new CompletableFuture<>();
     Runnable end =
         entrance.enter(
-            SEGMENT_PATHS.contains(context.path())
-                ? context.path()
-                : RestAuthorizer.namespace(context, RequiredPermission.ANY_ROLE),
+            keyed != null ? keyed : RestAuthorizer.namespace(context, RequiredPermission.ANY_ROLE),
             kind,
             context.eventLoop(),
             () -> {
               if (!ended.isDone()) {
-                start(context, charged, response);
+                response.complete(start(context, request));
               }
             },
-            rejection -> response.complete(render(rejection).toHttpResponse()));
-    unused = ended.thenRun(end);
-    return response.isDone() && !response.isCompletedExceptionally()
-        ? response.join()
-        : HttpResponse.of(response);
+            rejection -> response.complete(reject(context, rejection)));
+    var unused = ended.thenRun(end);
+    return response.isDone() ? response.join() : HttpResponse.of(response);
+  }
+
+  private static HttpResponse reject(
+      ServiceRequestContext context, StatusRuntimeException rejection) {
+    // Before 3.1, Segment's Node.js SDK ignores Retry-After, and drops a batch after 4 quick
+    // attempts. So the server waits for it.
+    String agent = context.request().headers().get(HttpHeaderNames.USER_AGENT, "");
+    return agent.startsWith("analytics-node")
+        ? HttpResponse.delayed(
+            render(rejection),
+            Errors.retryDelayOf(rejection).orElse(Duration.ZERO),
+            context.eventLoop())
+        : render(rejection).toHttpResponse();
   }
 
   static AggregatedHttpResponse render(StatusRuntimeException rejection) {
     return REJECTIONS.computeIfAbsent(rejection, RestErrors::render);
   }
 
-  private void start(
-      ServiceRequestContext context,
-      HttpRequest request,
-      CompletableFuture<HttpResponse> response) {
-    try {
-      response.complete(unwrap().serve(context, request));
+  private HttpResponse start(ServiceRequestContext context, HttpRequest request) {
+    try (SafeCloseable current = context.push()) {
+      return unwrap().serve(context, request);
     } catch (Exception failure) {
-      response.completeExceptionally(failure);
+      return HttpResponse.ofFailure(failure);
     }
   }
 
   /** Charges a message while it arrives. From then on, the interceptor charges its decoded size. */
-  private HttpResponse serveGrpc(ServiceRequestContext context, HttpRequest request)
-      throws Exception {
-    if (context.path().equals(RECORD_STREAM)) {
-      // Its handler releases each message once it has passed it on.
-      RequestMemory memory = RequestMemory.ofStreamedMessage();
-      RequestCharges.set(context, memory);
-      var unused = context.log().whenComplete().thenRun(memory::release);
-      // A failure of the request itself would reset the stream, without a status.
-      return unwrap()
-          .serve(
-              context,
-              onArrival(
-                  context, request, bytes -> Tasks.run(() -> memory.add(bytes), context::cancel)));
-    }
-    if (CallClass.of(context.path(), 0) == null) {
-      return unwrap().serve(context, request);
-    }
+  private HttpResponse serveMessage(ServiceRequestContext context, HttpRequest request) {
     RequestMemory memory = new RequestMemory();
-    var unused = request.whenComplete().whenComplete((done, failure) -> memory.release());
-    return unwrap().serve(context, onArrival(context, request, memory::add));
+    memory.assignTo(callerTenant(context, /* anonymousRoute= */ false));
+    return HttpResponse.of(
+        read(context, request, memory)
+            .handle(
+                (body, failure) -> {
+                  memory.release();
+                  if (failure == null) {
+                    return start(context, HttpRequest.of(request.headers(), body));
+                  }
+                  return failure instanceof StatusRuntimeException rejection
+                      ? grpcError(request.headers(), rejection)
+                      : HttpResponse.ofFailure(failure);
+                }));
   }
 
-  private static HttpRequest charge(
+  private static HttpResponse grpcError(RequestHeaders request, StatusRuntimeException error) {
+    com.google.rpc.Status status = Errors.toProto(error);
+    return HttpResponse.of(
+        ResponseHeaders.builder(HttpStatus.OK)
+            .set(HttpHeaderNames.CONTENT_TYPE, request.get(HttpHeaderNames.CONTENT_TYPE, ""))
+            .setInt("grpc-status", status.getCode())
+            .set("grpc-message", status.getMessage())
+            .set(
+                "grpc-status-details-bin", Base64.getEncoder().encodeToString(status.toByteArray()))
+            .endOfStream(true)
+            .build());
+  }
+
+  /** The handler of a stream releases each message once it has passed it on. */
+  private HttpResponse serveStream(ServiceRequestContext context, HttpRequest request) {
+    RequestMemory memory = RequestMemory.ofStreamedMessage();
+    memory.assignTo(callerTenant(context, /* anonymousRoute= */ false));
+    RequestCharges.set(context, memory);
+    var unused = context.log().whenComplete().thenRun(memory::release);
+    // A failure of the request itself would reset the stream, without a status.
+    return start(
+        context,
+        request.peekData(data -> Tasks.run(() -> memory.add(data.length()), context::cancel)));
+  }
+
+  /** Armeria's own aggregation would show a filter the pieces only after the last one. */
+  private static CompletableFuture<HttpData> read(
       ServiceRequestContext context, HttpRequest request, RequestMemory memory) {
-    long bytes = request.headers().contentLength();
-    // Such a body is read only once it is admitted, so neither a queue nor a stalled upload counts.
-    if (bytes < 0
-        || (bytes > RequestMemory.MAX_TINY_BYTES && bytes <= RequestMemory.MAX_SMALL_BYTES)) {
-      return request.isEmpty() ? request : onArrival(context, request, memory::add);
-    }
-    // A body over the maximum gets its own error, which no retry would change.
-    if (bytes <= context.maxRequestLength()) {
-      memory.add(bytes);
-    }
-    return request;
+    CompletableFuture<HttpData> whole = new CompletableFuture<>();
+    ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+    var unused =
+        request
+            .peekData(
+                piece -> {
+                  if (body.size() + piece.length() > RequestBody.MAX_BYTES) {
+                    // Only gRPC gets here, because Armeria limits the other routes.
+                    throw Errors.of(
+                        Status.Code.RESOURCE_EXHAUSTED,
+                        ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+                        "request: too large (expected: a message of at most 4 MiB)");
+                  }
+                  memory.add(piece.length());
+                  body.writeBytes(piece.array());
+                })
+            .peekError(whole::completeExceptionally)
+            .subscribe(context.eventLoop())
+            .thenRun(() -> whole.complete(HttpData.wrap(body.toByteArray())));
+    return whole;
   }
 
-  private static HttpRequest onArrival(
-      ServiceRequestContext context, HttpRequest request, IntConsumer charge) {
-    HttpRequest charged = request.peekData(data -> charge.accept(data.length()));
-    context.updateRequest(charged);
-    return charged;
+  /** Names the tenant of a request whose namespace is not known yet. */
+  private static String callerTenant(ServiceRequestContext context, boolean anonymousRoute) {
+    Caller caller =
+        RestAuthorizer.identify(context, RestAuthorizer.credential(context.request().headers()));
+    // No namespace has a space in its name.
+    return caller == null || (anonymousRoute && caller.equals(Caller.ANYBODY))
+        ? RequestMemory.ANONYMOUS
+        : "caller " + caller.name();
   }
 
-  private static @Nullable CallClass classOf(ServiceRequestContext context, HttpRequest request) {
-    AnnotatedService route = context.config().service().as(AnnotatedService.class);
-    PermissionOf rpc = route == null ? null : route.method().getAnnotation(PermissionOf.class);
-    String method =
-        rpc != null ? rpc.value() : SEGMENT_PATHS.contains(context.path()) ? "Record" : "";
-    return classOf(method, request.path(), request.headers().contentLength());
+  /** Trusts only a valid key, or a stranger could fill the queue of any namespace. */
+  private static String namespaceOfWriteKey(ServiceRequestContext context, HttpData body) {
+    RequestHeaders headers = context.request().headers();
+    boolean gzip = headers.get(HttpHeaderNames.CONTENT_ENCODING, "").contains("gzip");
+    WriteKey key = WriteKey.inBody(body.array(), gzip);
+    if (key == null) {
+      key = WriteKey.ofBasic(headers.get(HttpHeaderNames.AUTHORIZATION));
+    }
+    if (key == null || NameRules.violation("writeKey", key.namespace()) != null) {
+      return RequestMemory.ANONYMOUS;
+    }
+    Caller caller =
+        RestAuthorizer.identify(
+            context,
+            key.token() == null ? RestAuthorizer.credential(headers) : "Bearer " + key.token());
+    return caller != null && caller.may(Role.INGEST, key.namespace())
+        ? key.namespace()
+        : RequestMemory.ANONYMOUS;
   }
 
   /** Classifies a request by its RPC, its path with the query, and the length of its body. */

@@ -1,7 +1,15 @@
 package org.tallyring.aggregator.web.http;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.io.ByteStreams;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +19,25 @@ import org.jspecify.annotations.Nullable;
 public record WriteKey(String namespace, @Nullable String token) {
 
   private static final String BASIC = "Basic ";
+  private static final JsonFactory JSON = new JsonFactory();
+
+  /** Finds the key of a body without building its events. Returns null if there is none. */
+  static @Nullable WriteKey inBody(byte[] body, boolean gzip) {
+    InputStream bytes = new ByteArrayInputStream(body);
+    try (InputStream plain = gzip ? new GZIPInputStream(bytes) : bytes;
+        JsonParser json = JSON.createParser(ByteStreams.limit(plain, RequestBody.MAX_BYTES))) {
+      json.nextToken();
+      for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
+        if (json.nextToken() == JsonToken.VALUE_STRING && field.equals("writeKey")) {
+          return parse(json.getText());
+        }
+        json.skipChildren();
+      }
+    } catch (IOException malformed) {
+      // The route reports it.
+    }
+    return null;
+  }
 
   public static WriteKey parse(String text) {
     int colon = text.indexOf(':');
