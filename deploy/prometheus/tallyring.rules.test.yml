@@ -161,11 +161,18 @@ tests:
               summary: "shard-1 is overloaded and applies backpressure to producers."
               runbook: docs/guides/runbooks.md#tallyringoverloaded
 
-  - name: TallyringOverloaded by a namespace
-    interval: 15s
+  - name: TallyringOverloaded by a namespace, with less than two samples per minute
+    interval: 70s
     input_series:
       - series: 'tallyring_shed_calls_total{cluster="c",instance="node-1",server="aggregator",namespace="shop"}'
         values: '0+10x60'
+      - series: 'tallyring_increments_total{cluster="c",shard="shard-1"}'
+        values: '0+70x60'
+    promql_expr_test:
+      - expr: round(tallyring:increments:rate1m)
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{cluster="c"}', value: 1}
     alert_rule_test:
       - eval_time: 10m
         alertname: TallyringOverloaded

@@ -2,8 +2,11 @@
 groups:
   - name: tallyring
     rules:
+      # A rate needs two samples, so a scrape interval of one minute needs the longer range.
       - record: tallyring:increments:rate1m
-        expr: sum by (cluster) (rate(tallyring_increments_total[1m]))
+        expr: |
+          sum by (cluster) (rate(tallyring_increments_total[1m]))
+          or sum by (cluster) (rate(tallyring_increments_total[3m]))
 
       - record: tallyring:journal_append_seconds:p99
         expr: |
@@ -70,7 +73,8 @@ groups:
       - alert: TallyringOverloaded
         expr: |
           sum by (cluster, shard) (rate(tallyring_refused_increments_total{reason="OVERLOADED"}[5m])) > 0
-          or sum by (cluster, instance, namespace) (rate(tallyring_shed_calls_total[1m])) > 0
+          or sum by (cluster, instance, namespace) (
+            rate(tallyring_shed_calls_total[1m]) or rate(tallyring_shed_calls_total[3m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -318,7 +322,7 @@ groups:
       - alert: TallyringWatermarkIsDelayed
         expr: |
           time() - max by (cluster, namespace) (tallyring_watermark_timestamp_seconds) > 300
-          and sum by (cluster, namespace) (rate(tallyring_metric_hits_total[2m])) > 0
+          and sum by (cluster, namespace) (rate(tallyring_metric_hits_total[3m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
