@@ -71,7 +71,6 @@ public final class Node implements AutoCloseable {
     // During a repair, a rolling restart must not stop the node that has the other replica.
     servers.startAggregator(
         aggregator, () -> ready.isDone() && !stopping && !servers.isRepairing());
-    servers.warmUpConnections();
     AdmissionControl.ofProcess().shareCallersWithOtherNodes();
     log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
     PeerProbe probe = servers.closeOnStop(new PeerProbe());

@@ -26,7 +26,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
-import org.tallyring.aggregator.server.ConnectionWarmUp;
 import org.tallyring.node.zookeeper.EnsembleZooKeeper;
 import org.tallyring.node.zookeeper.LocalZooKeeper;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
@@ -215,11 +214,6 @@ public final class ServerGroup implements AutoCloseable {
                 AggregatorServer.start(
                     config.apply(metrics()), this::warning, ready, this::outage));
     failWith(aggregator);
-  }
-
-  /** Runs a {@link ConnectionWarmUp} in the background, once the aggregator listens. */
-  void warmUpConnections() {
-    var unused = requireNonNull(aggregator).thenRunAsync(ConnectionWarmUp::run, executor);
   }
 
   /** Waits until the aggregator listens. */

@@ -45,7 +45,7 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.OpenStreams;
-import org.tallyring.aggregator.web.http.EarlyRejections;
+import org.tallyring.aggregator.web.http.ProtocolSetup;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
@@ -147,10 +147,12 @@ public final class AggregatorServer implements AutoCloseable {
             // Streams are unbounded. RestLimit bounds the other gRPC calls, with a gRPC status.
             .maxRequestLength(0)
             .childChannelPipelineCustomizer(
-                pipeline -> {
-                  newConnections.reachedLoop(pipeline.channel());
-                  EarlyRejections.install(pipeline, services.entrance(), security);
-                })
+                pipeline ->
+                    ProtocolSetup.install(
+                        pipeline,
+                        security.certificates() != null,
+                        newConnections.reachedLoop(pipeline.channel()),
+                        shutdown::track))
             .service(
                 GrpcService.builder()
                     .addServices(services.grpcServices())

@@ -15,6 +15,10 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.netty.channel.Channel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +50,10 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   private final OpenStreams streams;
+
+  /** Closing one sends GOAWAY at once, and takes effect after its last call. */
+  private final ChannelGroup http2 = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+
   private final AtomicInteger inFlight = new AtomicInteger();
   private final CompletableFuture<Void> idle = new CompletableFuture<>();
   private volatile boolean begun;
@@ -55,15 +63,23 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
     this.streams = streams;
   }
 
-  /** Fails readiness and ends the streams. Other calls are still served. */
+  /** Registers an HTTP/2 connection, until it closes. */
+  void track(Channel connection) {
+    http2.add(connection);
+  }
+
+  /** Fails readiness, ends the streams and sends GOAWAY. Other calls are still served. */
   void begin() {
     begun = true;
     streams.endAll();
+    var unused = http2.close();
   }
 
   /** Rejects new calls. The future completes when the last response has been written. */
   CompletableFuture<Void> rejectNewCalls() {
     rejecting = true;
+    // A load balancer may have sent the clients back here.
+    var unused = http2.close();
     if (inFlight.get() == 0) {
       idle.complete(null);
     }

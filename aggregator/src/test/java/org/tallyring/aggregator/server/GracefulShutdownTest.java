@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
+import io.grpc.ConnectivityState;
 import io.grpc.stub.StreamObserver;
 import java.net.http.HttpRequest;
 import java.util.Iterator;
@@ -62,6 +63,8 @@ final class GracefulShutdownTest {
       assertThatThrownBy(() -> queryWatch.forEachRemaining(result -> {}))
           .hasMessageStartingWith("UNAVAILABLE: the aggregator is shutting down");
       assertThat(rankings).succeedsWithin(TIMEOUT);
+      // GOAWAY has moved the client off its connection, although a call is in flight on it.
+      await().until(() -> running.channel.getState(false) == ConnectivityState.IDLE);
       assertThat(running.get("/readyz").statusCode()).isEqualTo(503);
       assertThat(running.get("/livez").statusCode()).isEqualTo(200);
       await().until(() -> running.get("/top-k").statusCode() == 503);

@@ -156,19 +156,16 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   private static HttpResponse reject(
       ServiceRequestContext context, StatusRuntimeException rejection) {
+    AggregatedHttpResponse response = REJECTIONS.computeIfAbsent(rejection, RestErrors::render);
     // Before 3.1, Segment's Node.js SDK ignores Retry-After, and drops a batch after 4 quick
     // attempts. So the server waits for it.
     String agent = context.request().headers().get(HttpHeaderNames.USER_AGENT, "");
     return agent.startsWith("analytics-node")
         ? HttpResponse.delayed(
-            render(rejection),
+            response,
             Errors.retryDelayOf(rejection).orElse(Duration.ZERO),
             context.eventLoop())
-        : render(rejection).toHttpResponse();
-  }
-
-  static AggregatedHttpResponse render(StatusRuntimeException rejection) {
-    return REJECTIONS.computeIfAbsent(rejection, RestErrors::render);
+        : response.toHttpResponse();
   }
 
   private HttpResponse start(ServiceRequestContext context, HttpRequest request) {
@@ -278,7 +275,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   }
 
   /** Classifies a request by its RPC, its path with the query, and the length of its body. */
-  static @Nullable CallClass classOf(String method, String target, long bytes) {
+  private static @Nullable CallClass classOf(String method, String target, long bytes) {
     // The libraries send concurrent quota checks together, and a flood of batches must not stop
     // them.
     boolean awaited = bytes > 0 && bytes <= MAX_AWAITED_BYTES && target.contains("returning=");

@@ -1,0 +1,56 @@
+package org.tallyring.aggregator.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.DefaultChannelId;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.tallyring.aggregator.web.http.ProtocolSetup;
+
+final class NewConnectionsTest {
+  private final AtomicInteger waiting = new AtomicInteger();
+  private final AtomicBoolean overloaded = new AtomicBoolean(true);
+  private final NewConnections connections = new NewConnections(waiting, overloaded::get);
+  private final EmbeddedChannel listener = new EmbeddedChannel();
+
+  private EmbeddedChannel connect() {
+    EmbeddedChannel connection =
+        new EmbeddedChannel(listener, DefaultChannelId.newInstance(), true, false);
+    connection.freezeTime();
+    listener.writeInbound(connection);
+    if (connection.isOpen()) {
+      ProtocolSetup.install(
+          connection.pipeline(), true, connections.reachedLoop(connection), http2 -> {});
+    }
+    return connection;
+  }
+
+  @Test
+  void aConnectionCountsUntilItsFirstRequestItsCloseOrATimeout() {
+    // The first one only reveals the listener.
+    connect();
+    List<EmbeddedChannel> open =
+        Stream.generate(this::connect).limit(NewConnections.MAX_WAITING).toList();
+    assertThat(open).allMatch(EmbeddedChannel::isOpen);
+    assertThat(connect().isOpen()).isFalse();
+
+    open.get(0).writeInbound(Unpooled.wrappedBuffer(new byte[4]));
+    var unused = open.get(1).close();
+    for (EmbeddedChannel connection : open.subList(0, 3)) {
+      connection.advanceTimeBy(NewConnections.MAX_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+      assertThat(waiting).hasValue(NewConnections.MAX_WAITING - 2);
+    }
+    open.subList(0, 3).forEach(EmbeddedChannel::runPendingTasks);
+
+    assertThat(Stream.generate(this::connect).limit(4).map(EmbeddedChannel::isOpen))
+        .containsExactly(true, true, true, false);
+    overloaded.set(false);
+    assertThat(connect().isOpen()).isTrue();
+  }
+}
