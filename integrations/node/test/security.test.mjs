@@ -24,9 +24,11 @@ test("the token comes from the option, the file or the environment", async (t) =
   for (const client of clients) {
     await client.recordAsync("clicks", "a");
   }
+  writeFileSync(tokenFile, "replacement\n");
+  await clients[1].recordAsync("clicks", "a");
   assert.deepEqual(
     server.requests.map((request) => request.headers.authorization),
-    ["Bearer option", "Bearer file", "Bearer environment"],
+    ["Bearer option", "Bearer file", "Bearer environment", "Bearer replacement"],
   );
 });
 

@@ -243,7 +243,11 @@ class QueryTest(ClientTestCase):
             os.environ.update(TALLY_SERVER=self.server.address, TALLY_TOKEN_FILE=token.name)
             with Client() as client:
                 client.total("clicks")
-        self.assertEqual(self.server.requests[0].headers["authorization"], "Bearer from-file")
+                token.seek(0)
+                print("a-replacement", file=token, flush=True)
+                client.total("clicks")
+        sent = [request.headers["authorization"] for request in self.server.requests]
+        self.assertEqual(sent, ["Bearer from-file", "Bearer a-replacement"])
 
     def test_parses_addresses(self):
         self.assertEqual(Server.parse("a.example", True), ("a.example", 7070, True, ""))

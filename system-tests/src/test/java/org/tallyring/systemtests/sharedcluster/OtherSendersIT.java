@@ -115,6 +115,17 @@ final class OtherSendersIT {
   }
 
   @Test
+  void aLocalTimeIsReadInTheGivenZone() {
+    String order =
+        "{'date':'2026-01-01T00:30:00','line_items':[{'id':1,'sku':'rug','quantity':1}]}";
+
+    accepted(UNITS + "&time=date&time_zone=Europe/Berlin", order);
+
+    assertThat(count("units", "rug?window=month&at=2025-12-31")).isEqualTo(1);
+    assertThat(rejected(UNITS + "&time_zone=Mars", order)).startsWith("time_zone: Mars");
+  }
+
+  @Test
   void aPingIsTheOnlyFormThatIsAccepted() {
     assertThat(accepted(UNITS, "webhook_id=12"))
         .isEqualTo("{'applied':0,'duplicate':0,'ignored':1}");

@@ -8,7 +8,8 @@ import com.google.common.base.Strings;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Maps;
 import java.io.IOException;
-import java.time.ZoneOffset;
+import java.time.DateTimeException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -57,7 +58,7 @@ final class ForeignEvents {
   static final ImmutableList<String> PARAMETERS =
       ImmutableList.<String>builder()
           .addAll(MappingOptions.NAMES)
-          .add("time_format", "quota", "first_snapshot")
+          .add("time_format", "time_zone", "quota", "first_snapshot")
           .build();
 
   /** A field that is added to a CloudEvent. No attribute can have its name. */
@@ -268,7 +269,7 @@ final class ForeignEvents {
         new RowParser(
             "body",
             () -> LineSpan.NONE,
-            TimeFormat.ofMessages(timeFormat, ZoneOffset.UTC, columns.changes()),
+            TimeFormat.ofMessages(timeFormat, zone(), columns.changes()),
             new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
             new TextNormalizer(/* exact= */ true),
             events);
@@ -279,6 +280,15 @@ final class ForeignEvents {
       firstSnapshot = earlier.isEmpty() ? JsonEvents.ANY_SNAPSHOT : "";
     }
     return new Mapping(columns, JsonEvents.of(columns, firstSnapshot), parser);
+  }
+
+  private ZoneId zone() {
+    String zone = parameters.text("time_zone", "Z");
+    try {
+      return ZoneId.of(zone);
+    } catch (DateTimeException unknown) {
+      throw Parameters.bad("time_zone", zone + " (expected: a zone such as Europe/Berlin)");
+    }
   }
 
   private MetricNames.Resolution metric(String cell) {
