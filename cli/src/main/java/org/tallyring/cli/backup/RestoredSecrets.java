@@ -14,8 +14,7 @@ record RestoredSecrets(AdminCommand cluster, SavedNamespace saved) {
   /** Reports the webhooks in a dry run. */
   void preview() {
     for (Webhook webhook : saved.definition().getWebhooksList()) {
-      report(
-          "webhook %s of %s would send alerts to %s. --without-webhooks omits it", webhook);
+      report("webhook %s of %s would send alerts to %s. --without-webhooks omits it", webhook);
     }
   }
 

@@ -84,7 +84,8 @@ public final class MetricCatalog {
     }
     MetricDefinition metric = known.metrics.definition(row.metric());
     return metric != null && (metric.hasMax() || metric.hasMin()) && isFresh(known)
-        ? row.withKind(metric.hasMax() ? Row.Kind.MAX_VALUE : Row.Kind.MIN_VALUE, Decimals.conversion(metric))
+        ? row.withKind(
+            metric.hasMax() ? Row.Kind.MAX_VALUE : Row.Kind.MIN_VALUE, Decimals.conversion(metric))
         : row;
   }
 
@@ -146,7 +147,8 @@ public final class MetricCatalog {
   void expire() {
     Snapshot known = snapshot;
     if (known != null && isFresh(known)) {
-      snapshot = new Snapshot(known.requestedAt - MAX_AGE.toNanos() - 1, known.metrics, known.error);
+      snapshot =
+          new Snapshot(known.requestedAt - MAX_AGE.toNanos() - 1, known.metrics, known.error);
     }
     refreshInBackground();
   }

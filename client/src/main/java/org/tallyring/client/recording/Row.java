@@ -73,7 +73,20 @@ public record Row(
       long time,
       byte @Nullable [] eventId,
       Labels labels) {
-    this(metric, key, user, delta, decimalDelta, time, eventId, labels, Kind.DELTA, null, 1, 0, null);
+    this(
+        metric,
+        key,
+        user,
+        delta,
+        decimalDelta,
+        time,
+        eventId,
+        labels,
+        Kind.DELTA,
+        null,
+        1,
+        0,
+        null);
   }
 
   /** Creates an increment of 1 without further fields. */
@@ -101,7 +114,12 @@ public record Row(
   }
 
   private Row with(
-      long units, @Nullable BigDecimal decimal, Kind as, @Nullable RowQuota limit, int relied, @Nullable Row rest) {
+      long units,
+      @Nullable BigDecimal decimal,
+      Kind as,
+      @Nullable RowQuota limit,
+      int relied,
+      @Nullable Row rest) {
     return new Row(
         metric, key, user, units, decimal, time, eventId, labels, as, limit, weight, relied, rest);
   }

@@ -313,7 +313,8 @@ public final class ServerConnection implements AutoCloseable {
           throw reason;
         }
         if (System.nanoTime() - startNanos >= STARTUP_GRACE.toNanos()) {
-          throw ErrorAdvice.notTallyring(server, credentials.isEncrypted(), certificateError(channel));
+          throw ErrorAdvice.notTallyring(
+              server, credentials.isEncrypted(), certificateError(channel));
         }
         // The server may have started listening between the attempt and the diagnosis.
         pause(RETRY_DELAY);

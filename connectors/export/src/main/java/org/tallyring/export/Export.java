@@ -115,8 +115,7 @@ final class Export {
         listener.progress(++done, total);
       }
       series.missing().clear();
-      List<MetricWindow> frozen =
-          stored(series).keySet().stream().filter(this::isFrozen).toList();
+      List<MetricWindow> frozen = stored(series).keySet().stream().filter(this::isFrozen).toList();
       if (!frozen.isEmpty()) {
         listener.frozen(frozen.get(frozen.size() - 1));
       }

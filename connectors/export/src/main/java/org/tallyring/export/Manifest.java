@@ -89,7 +89,8 @@ final class Manifest {
             (name, revision) ->
                 manifest.revisions.put(
                     MetricWindow.named(name, calendar),
-                    subject.revisionOf(revision, same, stored.subject().rows(), store.describe(""))));
+                    subject.revisionOf(
+                        revision, same, stored.subject().rows(), store.describe(""))));
     return manifest;
   }
 

@@ -237,7 +237,8 @@ public final class PostgresTarget implements ExportTarget {
           long start = windows.getObject(3, OffsetDateTime.class).toInstant().toEpochMilli();
           revisions.put(
               new MetricWindow(windows.getString(1), level, start, calendar),
-              subject.revisionOf(windows.getLong(4), windows.getBoolean(5), windows.getString(6), address));
+              subject.revisionOf(
+                  windows.getLong(4), windows.getBoolean(5), windows.getString(6), address));
         }
       }
     }

@@ -15,7 +15,6 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.MetricDefinition.StrategyCase;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.BucketWidth;
 
@@ -73,15 +72,7 @@ final class NamespaceMetrics implements Metrics {
     }
     deletions = namespace.getDeletedMetricsMap();
     this.creator = creator;
-    timeZone = timeZoneOf(namespace);
-  }
-
-  /** Returns null for UTC. */
-  static @Nullable String timeZoneOf(NamespaceDefinition namespace) {
-    TimeZone zone = namespace.getTimeZone();
-    return zone.getOffsetSecondsList().stream().allMatch(offset -> offset == 0)
-        ? null
-        : zone.getName();
+    timeZone = Namespaces.zoneUnlessUtc(namespace);
   }
 
   @Override

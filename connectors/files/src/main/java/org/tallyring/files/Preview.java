@@ -94,7 +94,12 @@ public final class Preview implements IncrementSink {
             });
     ImportHistory empty = new ImportHistory(source, request -> List.of());
     LogPositions positions =
-        new SourceCheck(empty, replay, NamespaceDefinition.getDefaultInstance(), /* follows= */ false, note -> {})
+        new SourceCheck(
+                empty,
+                replay,
+                NamespaceDefinition.getDefaultInstance(),
+                /* follows= */ false,
+                note -> {})
             .check();
     replay.files().settle(metrics, positions, /* detectsMarks= */ true);
     replay.files().inspectDeltas(scales, metrics);

@@ -1,7 +1,5 @@
 package org.tallyring.files;
 
-import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.namespace.Namespaces;
 import static java.util.function.Predicate.not;
 
 import java.io.IOException;
@@ -32,6 +30,8 @@ import org.tallyring.files.ImportMatcher.Input;
 import org.tallyring.files.LogPositions.Assignment;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.files.follow.RotatedFiles;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
  * Ensures, before anything is recorded, that no row of an import would be lost or count twice. The
@@ -86,7 +86,7 @@ final class SourceCheck {
     this.plan = replay.plan();
     this.now = replay.now();
     this.idHorizon = Duration.ofMillis(Namespaces.eventIdHorizonMillis(namespace));
-    this.effects = new OptionEffects(plan, NamespaceMetrics.timeZoneOf(namespace), notes);
+    this.effects = new OptionEffects(plan, Namespaces.zoneUnlessUtc(namespace), notes);
     this.follows = follows;
     this.notes = notes;
     matcher = new ImportMatcher(history, replay, plan.again());

@@ -1,6 +1,5 @@
 package org.tallyring.files;
 
-import org.tallyring.proto.v1.TimeZone;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -48,6 +47,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
+import org.tallyring.proto.v1.TimeZone;
 
 /** Imports files that change between runs into eight ranges that deduplicate by position. */
 final class SourceCheckTest {
@@ -69,7 +69,9 @@ final class SourceCheckTest {
   private long fingerprint;
   private boolean again;
   private NamespaceDefinition namespace =
-      NamespaceDefinition.newBuilder().setEventIdHorizonMillis(Duration.ofDays(1).toMillis()).build();
+      NamespaceDefinition.newBuilder()
+          .setEventIdHorizonMillis(Duration.ofDays(1).toMillis())
+          .build();
   private Instant now = Instant.parse("2026-04-01T00:00:30Z");
   private long counted;
   private @Nullable SourceCheck check;
@@ -482,13 +484,17 @@ final class SourceCheckTest {
     String boundary = requests(7, 8).replace(":00 +", ":01 +");
     String later = requests(100, 200).replace(":00 +", ":02 +");
 
-    assertThat(replay(file("a.log.1", requests(0, 100) + boundary), file("a.log", boundary + later)))
+    assertThat(
+            replay(file("a.log.1", requests(0, 100) + boundary), file("a.log", boundary + later)))
         .isEqualTo(202);
   }
 
   @Test
   void aLateTimeWithoutAnOffsetFailsBeforeAnythingCounts() {
-    namespace = namespace.toBuilder().setTimeZone(TimeZone.newBuilder().setName("Asia/Tokyo").addOffsetSeconds(32_400)).build();
+    namespace =
+        namespace.toBuilder()
+            .setTimeZone(TimeZone.newBuilder().setName("Asia/Tokyo").addOffsetSeconds(32_400))
+            .build();
 
     assertConflict(() -> replay(HEADER + rows(0, 60) + "a,2026-03-02T10:00:00,1\n"), "--time-zone");
   }
@@ -607,8 +613,7 @@ final class SourceCheckTest {
             again);
     Replay replay = new Replay(plan, rejections, Progress.SILENT, now, notes::add);
     replay.check(List.of(files));
-    check =
-        new SourceCheck(history(), replay, namespace, /* follows= */ false, notes::add);
+    check = new SourceCheck(history(), replay, namespace, /* follows= */ false, notes::add);
     LogPositions positions = check.check();
     long before = counted;
     NamespaceMetrics metrics =

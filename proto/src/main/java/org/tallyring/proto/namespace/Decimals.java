@@ -85,7 +85,10 @@ public final class Decimals {
 
   /** Identifies how amounts of a metric are converted; see {@code RecordBatch.conversions}. */
   public static int conversion(MetricDefinition metric) {
-    return 1 + metric.getScale() + 8 * metric.getRoundValue() + 32 * Values.rule(metric).getNumber();
+    return 1
+        + metric.getScale()
+        + 8 * metric.getRoundValue()
+        + 32 * Values.rule(metric).getNumber();
   }
 
   /** A number as a message, for a request with {@code major_units}. */

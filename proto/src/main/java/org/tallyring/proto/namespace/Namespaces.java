@@ -1,9 +1,11 @@
 package org.tallyring.proto.namespace;
 
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Retention;
+import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.UpdateNamespaceRequestOrBuilder;
 import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.proto.window.Calendars;
@@ -138,5 +140,13 @@ public final class Namespaces {
   /** Whether a metric will swap to heavy hitters when its namespace is almost full. */
   public static boolean swapsWhenFull(MetricDefinition metric) {
     return metric.getWhenFull() == WhenFull.WHEN_FULL_HEAVY_HITTERS && !metric.hasHeavyHitters();
+  }
+
+  /** The name of the time zone, or null if it is always UTC. */
+  public static @Nullable String zoneUnlessUtc(NamespaceDefinition namespace) {
+    TimeZone zone = namespace.getTimeZone();
+    return zone.getOffsetSecondsList().stream().allMatch(offset -> offset == 0)
+        ? null
+        : zone.getName();
   }
 }

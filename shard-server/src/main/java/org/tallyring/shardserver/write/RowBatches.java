@@ -304,7 +304,8 @@ final class RowBatches {
       }
       // The owner of the range may know a later definition than this shard.
       for (String name : metrics.keySet()) {
-        batch.addConversions(Namespaces.metric(namespace, name).map(Decimals::conversion).orElse(0));
+        batch.addConversions(
+            Namespaces.metric(namespace, name).map(Decimals::conversion).orElse(0));
       }
       batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys.toByteArray()));
       return new RangeBatch(part, ReceivedBatch.of(batch.build()), increments, rows);

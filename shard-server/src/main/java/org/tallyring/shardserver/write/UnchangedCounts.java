@@ -180,8 +180,7 @@ record UnchangedCounts(
     Status cause = Errors.toProto(Calls.toStatus(failure));
     ErrorReason reason = Errors.reasonOf(cause);
     // If the metric was deleted after the conversion, a plain request may be a duplicate as a
-    // whole,
-    // which only its retry can find out.
+    // whole, which only its retry can find out.
     if (reason == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED
         || (reason == ErrorReason.ERROR_REASON_METRIC_NOT_FOUND && call.request().getPartial())) {
       indexes.forEach(index -> call.outcomes().reject(index, reason, cause.getMessage()));

@@ -168,7 +168,9 @@ final class ScanViewsTest {
           }
           return false;
         };
-    var computing = scan.start(top().setPlan(PLAN.toBuilder().setRankKeys(false)).build(), deadline, slowEvaluation);
+    var computing =
+        scan.start(
+            top().setPlan(PLAN.toBuilder().setRankKeys(false)).build(), deadline, slowEvaluation);
     computes.join();
 
     var blockedWriter = cluster.range(ShardCluster.FIRST, 1).read(engine -> timeIsUp.join());

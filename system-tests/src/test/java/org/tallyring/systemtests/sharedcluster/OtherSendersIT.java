@@ -126,6 +126,22 @@ final class OtherSendersIT {
   }
 
   @Test
+  void aLocalTimeNeedsItsZoneInANamespaceThatHasOne() {
+    cluster
+        .tally()
+        .succeed("namespace create senders-ny --time-zone America/New_York --metrics clicks");
+    cluster.awaitNamespace("senders-ny");
+    String url = "/v1/namespaces/senders-ny/events?metric=clicks&key=k&time=t";
+    String event = "{\"k\":\"a\",\"t\":\"2026-01-01 00:30%s\"}";
+
+    assertThat(cluster.api().post(url, event.formatted("")).body().path("message").asText())
+        .contains("time_zone=America/New_York");
+    assertThat(cluster.api().post(url, event.formatted("+01:00")).status()).isEqualTo(200);
+    assertThat(cluster.api().post(url + "&time_zone=UTC", event.formatted("")).status())
+        .isEqualTo(200);
+  }
+
+  @Test
   void aPingIsTheOnlyFormThatIsAccepted() {
     assertThat(accepted(UNITS, "webhook_id=12"))
         .isEqualTo("{'applied':0,'duplicate':0,'ignored':1}");

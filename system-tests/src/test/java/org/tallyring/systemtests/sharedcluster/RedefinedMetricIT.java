@@ -91,7 +91,8 @@ final class RedefinedMetricIT {
     client.namespaces().createMetric(NAMESPACE, "sales", MetricOptions.defaults().scale(2));
     String line = "{\"key\":\"a\",\"price\":19.99}\n";
     Path log = Files.writeString(processes.directory().resolve("sales.jsonl"), line);
-    String options = log + " --source shop --key key --delta price --metric sales --namespace " + NAMESPACE;
+    String options =
+        log + " --source shop --key key --delta price --metric sales --namespace " + NAMESPACE;
     TallyProcess follower = cluster.tally().begin("replay", (options + " --follow").split(" "));
     await().atMost(TIMEOUT).until(() -> count("sales") == 1_999);
 

@@ -162,9 +162,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     String agent = context.request().headers().get(HttpHeaderNames.USER_AGENT, "");
     return agent.startsWith("analytics-node")
         ? HttpResponse.delayed(
-            response,
-            Errors.retryDelayOf(rejection).orElse(Duration.ZERO),
-            context.eventLoop())
+            response, Errors.retryDelayOf(rejection).orElse(Duration.ZERO), context.eventLoop())
         : response.toHttpResponse();
   }
 

@@ -209,8 +209,8 @@ public final class EventsResource {
       Parameters parameters,
       String namespace,
       Function<MappedMetrics, SentEvents> mapping) {
-    // Events that count 1 each mean the same for every metric.
-    if (Stream.of("delta", "amount", "changes").noneMatch(parameters.all()::containsKey)) {
+    // Events that count 1 each mean the same for every metric, and without a time in every zone.
+    if (Stream.of("delta", "amount", "changes", "time").noneMatch(parameters.all()::containsKey)) {
       return CompletableFuture.completedFuture(
           mapping.apply(new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null)));
     }

@@ -40,7 +40,8 @@ final class FirstSnapshots {
   }
 
   private final ForwardedAdminService admin;
-  private final Cache<Target, State> states = Caffeine.newBuilder().maximumSize(MAX_TARGETS).build();
+  private final Cache<Target, State> states =
+      Caffeine.newBuilder().maximumSize(MAX_TARGETS).build();
 
   FirstSnapshots(ForwardedAdminService admin) {
     this.admin = admin;

@@ -196,9 +196,9 @@ final class ForeignEvents {
       return null;
     }
     for (String field :
-        List.of("delta", "amounts", "time", "event_id", "labels", "sample_weight")) {
-      String option = CharMatcher.is('s').trimTrailingFrom(field);
-      boolean isRead = parameters.text(option) != null || (hasAmount && field.equals("delta"));
+        List.of("delta", "value", "amounts", "time", "event_id", "labels", "sample_weight")) {
+      String option = field.equals("value") ? "delta" : CharMatcher.is('s').trimTrailingFrom(field);
+      boolean isRead = parameters.text(option) != null || (hasAmount && option.equals("delta"));
       if (event.hasNonNull(field) && !isRead) {
         return "%s: a mapping reads only the fields that it names. Name it with the parameter %s, or add key=key to ignore it"
             .formatted(field, option);
@@ -264,12 +264,11 @@ final class ForeignEvents {
       options.remove("metric_column");
     }
     InputColumns columns = MappingOptions.parse(options, name -> name);
-    String timeFormat = parameters.text("time_format");
     RowParser parser =
         new RowParser(
             "body",
             () -> LineSpan.NONE,
-            TimeFormat.ofMessages(timeFormat, zone(), columns.changes()),
+            timeFormat(columns.changes()),
             new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
             new TextNormalizer(/* exact= */ true),
             events);
@@ -280,6 +279,14 @@ final class ForeignEvents {
       firstSnapshot = earlier.isEmpty() ? JsonEvents.ANY_SNAPSHOT : "";
     }
     return new Mapping(columns, JsonEvents.of(columns, firstSnapshot), parser);
+  }
+
+  private TimeFormat timeFormat(boolean isTyped) {
+    String format = parameters.text("time_format");
+    String namespaceZone = metrics.timeZone();
+    return namespaceZone != null && parameters.text("time_zone") == null
+        ? TimeFormat.withOffsets(format, isTyped, namespaceZone)
+        : TimeFormat.ofMessages(format, zone(), isTyped);
   }
 
   private ZoneId zone() {

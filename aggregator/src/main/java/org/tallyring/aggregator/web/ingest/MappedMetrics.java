@@ -56,6 +56,11 @@ final class MappedMetrics implements Metrics {
   }
 
   @Override
+  public @Nullable String timeZone() {
+    return Namespaces.zoneUnlessUtc(namespace);
+  }
+
+  @Override
   public boolean shardsConvertAmounts() {
     return true;
   }

@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -35,6 +36,8 @@ public final class Archive {
 
   /** Releases up to 0.9.0 must reject such a commit, or they would replay the deleted keys. */
   private static final int VERSION_WITH_HASHES = 2;
+
+  static final int STORAGE_FORMAT_WITH_HASHES = 10;
 
   // The kinds of changes.
   static final String DELETE_KEYS = "delete_keys";
@@ -188,9 +191,18 @@ public final class Archive {
 
   /**
    * Stores the next commit with its file, if it has one, and then clears that step from the state.
+   *
+   * @param storageFormat queries the cluster's format. While that is held, 0.9.0 must read the
+   *     commit
    */
-  void commit(ArchiveCommit.Builder state, @Nullable EventFileWriter file) throws IOException {
+  void commit(
+      ArchiveCommit.Builder state, @Nullable EventFileWriter file, IntSupplier storageFormat)
+      throws IOException {
     long number = state.getNumber() + 1;
+    boolean hidesKeys =
+        state.getChangesList().stream().anyMatch(change -> change.getKind().equals(DELETE_KEYS))
+            && storageFormat.getAsInt() >= STORAGE_FORMAT_WITH_HASHES;
+    state.setVersion(hidesKeys ? VERSION_WITH_HASHES : VERSION).clearDeletionsFile();
     state.setNumber(number).clearFile().clearPendingFile().clearRows();
     state.setSummary(file == null ? RowSummary.getDefaultInstance() : file.summary());
     if (file == null) {
@@ -215,15 +227,14 @@ public final class Archive {
   }
 
   private void create(ArchiveCommit.Builder commit) throws IOException {
-    commit.setVersion(VERSION).clearDeletionsFile();
-    if (commit.getChangesList().stream().anyMatch(change -> change.getKind().equals(DELETE_KEYS))) {
+    if (commit.getVersion() == VERSION_WITH_HASHES) {
       String file =
           String.format(
               Locale.ROOT, "%s%010d-%s.json", DELETIONS, commit.getNumber(), UUID.randomUUID());
       commit.getChangesBuilderList().forEach(new DeletionHashes(commit.getArchive())::addTo);
       store.write(file, json(commit));
       commit.getChangesBuilderList().forEach(change -> change.clearKeys().clearPrefix());
-      commit.setVersion(VERSION_WITH_HASHES).setDeletionsFile(file);
+      commit.setDeletionsFile(file);
     }
     store.create(name(commit.getNumber()), json(commit));
   }

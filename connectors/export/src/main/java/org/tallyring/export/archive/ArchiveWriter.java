@@ -25,6 +25,8 @@ import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.recording.SourceOrigins;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CountedChange;
+import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.HoldJournalRequest;
 import org.tallyring.proto.v1.HoldJournalResponse;
 import org.tallyring.proto.v1.JournalCursor;
@@ -397,10 +399,19 @@ final class ArchiveWriter {
     state.setNamespace(current);
   }
 
+  /** An unknown format must not leave a deleted key in a commit. */
+  private int storageFormat() {
+    GetStatusResponse status =
+        cluster.call(admin -> admin.getStatus(GetStatusRequest.getDefaultInstance()));
+    return status.hasStorageFormat()
+        ? status.getStorageFormat()
+        : Archive.STORAGE_FORMAT_WITH_HASHES;
+  }
+
   private void store() throws IOException {
     noteUid(state.getNamespace().getUid());
     List<String> gaps = ArchiveHistory.gaps(state.getChangesList());
-    archive.commit(state, file);
+    archive.commit(state, file, this::storageFormat);
     gaps.forEach(listener::note);
     if (file != null) {
       listener.wrote(state.getFile(), state.getRows());

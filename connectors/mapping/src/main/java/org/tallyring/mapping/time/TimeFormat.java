@@ -149,6 +149,28 @@ public final class TimeFormat {
         : isTyped ? of(given, local).orDate(local) : of(given, local);
   }
 
+  /**
+   * As {@link #ofMessages}, but throws a {@link MappingException} for a time without an offset.
+   *
+   * @param namespaceZone the zone that such a time may be meant in
+   */
+  public static TimeFormat withOffsets(
+      @Nullable String given, boolean isTyped, String namespaceZone) {
+    TimeFormat utc = ofMessages(given, ZoneOffset.UTC, isTyped);
+    TimeFormat shifted = ofMessages(given, ZoneOffset.ofHours(1), isTyped);
+    return new TimeFormat(
+        utc.rule,
+        time -> {
+          long millis = utc.parser.millis(time);
+          if (millis != shifted.parser.millis(time)) {
+            throw new MappingException(
+                "time: %s has no offset, and the namespace uses %s. Add --time-zone %2$s for local times, or --time-zone UTC"
+                    .formatted(time, namespaceZone));
+          }
+          return millis;
+        });
+  }
+
   /** Also accepts ISO 8601, which typed date cells yield regardless of how they are displayed. */
   public TimeFormat orDate(ZoneId local) {
     boolean utc = local.equals(ZoneOffset.UTC);

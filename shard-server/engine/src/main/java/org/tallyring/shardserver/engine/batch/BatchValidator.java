@@ -86,7 +86,8 @@ public final class BatchValidator {
     List<RowViolation> rows = rowViolations(columns, namespace, nowMillis);
     for (RowViolation row : rows) {
       // A source would skip a rejected row for good, although a new reader can count it.
-      if (!columns.sourceParts().isEmpty() && isRedefined(columns, columns.metricIndex(row.row()))) {
+      if (!columns.sourceParts().isEmpty()
+          && isRedefined(columns, columns.metricIndex(row.row()))) {
         return BatchViolation.of(row.reason(), "conversions", row.message());
       }
     }
@@ -244,7 +245,9 @@ public final class BatchValidator {
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
         "metric",
         isRedefined(columns, index)
-            ? "metric " + metric + " now has another scale, rounding or strategy. Record the amount again, or restart its import"
+            ? "metric "
+                + metric
+                + " now has another scale, rounding or strategy. Record the amount again, or restart its import"
             : "metric: " + metric + " (expected: a metric of the namespace)");
   }
 
