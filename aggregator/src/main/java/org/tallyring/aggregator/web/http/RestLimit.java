@@ -8,7 +8,6 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
-import com.linecorp.armeria.common.util.SafeCloseable;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -167,7 +166,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   }
 
   private HttpResponse start(ServiceRequestContext context, HttpRequest request) {
-    try (SafeCloseable current = context.push()) {
+    try {
       return unwrap().serve(context, request);
     } catch (Exception failure) {
       return HttpResponse.ofFailure(failure);
@@ -178,18 +177,17 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   private HttpResponse serveMessage(ServiceRequestContext context, HttpRequest request) {
     RequestMemory memory = new RequestMemory();
     memory.assignTo(callerTenant(context, /* anonymousRoute= */ false));
+    Function<HttpData, HttpResponse> arrived =
+        body -> start(context, HttpRequest.of(request.headers(), body));
     return HttpResponse.of(
         read(context, request, memory)
-            .handle(
-                (body, failure) -> {
-                  memory.release();
-                  if (failure == null) {
-                    return start(context, HttpRequest.of(request.headers(), body));
-                  }
-                  return failure instanceof StatusRuntimeException rejection
-                      ? grpcError(request.headers(), rejection)
-                      : HttpResponse.ofFailure(failure);
-                }));
+            .whenComplete((body, failure) -> memory.release())
+            .thenApply(context.makeContextAware(arrived))
+            .exceptionally(
+                failure ->
+                    Errors.unwrap(failure) instanceof StatusRuntimeException rejection
+                        ? grpcError(request.headers(), rejection)
+                        : HttpResponse.ofFailure(failure)));
   }
 
   private static HttpResponse grpcError(RequestHeaders request, StatusRuntimeException error) {

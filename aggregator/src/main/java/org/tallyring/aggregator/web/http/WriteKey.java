@@ -21,11 +21,14 @@ public record WriteKey(String namespace, @Nullable String token) {
   private static final String BASIC = "Basic ";
   private static final JsonFactory JSON = new JsonFactory();
 
+  /** The search precedes admission, so it must stay cheap. An SDK sends at most 500 KB. */
+  private static final int MAX_SEARCHED_BYTES = 1 << 20;
+
   /** Finds the key of a body without building its events. Returns null if there is none. */
   static @Nullable WriteKey inBody(byte[] body, boolean gzip) {
     InputStream bytes = new ByteArrayInputStream(body);
     try (InputStream plain = gzip ? new GZIPInputStream(bytes) : bytes;
-        JsonParser json = JSON.createParser(ByteStreams.limit(plain, RequestBody.MAX_BYTES))) {
+        JsonParser json = JSON.createParser(ByteStreams.limit(plain, MAX_SEARCHED_BYTES))) {
       json.nextToken();
       for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
         if (json.nextToken() == JsonToken.VALUE_STRING && field.equals("writeKey")) {
