@@ -67,6 +67,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     public synchronized void onMessage(Q message) {
       MessageLite received = (MessageLite) message;
       try {
+        memory.assignTo(RequestNamespaces.of(received));
         memory.add(received.getSerializedSize());
       } catch (StatusRuntimeException noHeap) {
         close(noHeap);

@@ -132,14 +132,13 @@ final class OverloadTest {
                 sendFlood(50);
                 return AdmissionControl.ofProcess().isShedding();
               });
-      // Only a response that has bypassed Armeria lacks the date.
       await()
           .pollInSameThread()
           .until(
               () -> {
                 sendFlood(50);
                 rejection.set(exchange(connection, write("default", "rest")));
-                return !requireNonNull(rejection.get()).contains("date:");
+                return requireNonNull(rejection.get()).contains("\"limit\":\"load\"");
               });
 
       assertThat(rejection.get())

@@ -201,6 +201,8 @@ final class RequestBoundsTest {
 
     assertThat(sendUnfinished("POST /v1/namespaces/shop/events", JSON, shop, LARGE_BYTES))
         .startsWith("HTTP/1.1 429");
+    assertThat(Errors.reasonOf(catchThrowable(() -> record("shop", shop, LARGE_BYTES))))
+        .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
     assertThat(postEvent("blog", blog)).isEqualTo(200);
   }
 
