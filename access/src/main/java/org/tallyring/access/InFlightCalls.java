@@ -49,7 +49,7 @@ public final class InFlightCalls {
     return open.get();
   }
 
-  int limit() {
+  public int limit() {
     return limit;
   }
 

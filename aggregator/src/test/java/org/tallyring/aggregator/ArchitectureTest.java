@@ -63,7 +63,7 @@ final class ArchitectureTest {
   void theDecisionsOfAdmissionControlArePure() {
     noClasses()
         .that()
-        .haveNameMatching(".*\\.overload\\.(CallQueue|ConcurrencyLimit|QueueGrowth).*")
+        .haveNameMatching(".*\\.overload\\.(CallQueue|ConcurrencyLimit).*")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..", "io.grpc..")

@@ -2,69 +2,58 @@ package org.tallyring.access.overload;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.tallyring.proto.thread.TimerThread;
 
 /**
- * Runs the {@linkplain CallQueue queues} of calls on real threads. The servers of a process share
- * one, because they share its cores. Thread-safe.
+ * Runs the {@linkplain CallQueue queues} of calls with a clock. The servers of a process share one,
+ * because they share its cores. Thread-safe.
  */
 public final class AdmissionControl {
-  /** A task that waits this long for a thread has queued. */
-  private static final Duration TICK = Duration.ofMillis(25);
+  private static final Duration TICK = Duration.ofMillis(CallQueue.TICK);
 
-  // After a silence, which may be a pause of the process, the calls of that time arrive together.
-  private static final long SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final long MAX_CATCH_UP_NANOS = Duration.ofSeconds(3).toNanos();
+  private static final AdmissionControl OF_PROCESS =
+      new AdmissionControl(System::nanoTime, new TimerThread("admission-control")::schedule);
 
-  /** Three nodes together still let 1,000 callers wait. */
-  private static final int NODE_SURGE_CALLS = 400;
-
-  private static final AdmissionControl OF_PROCESS = new AdmissionControl();
-
-  /** Receives the decision on a call, once, on any thread. Neither method may block or throw. */
-  interface Applicant {
-    void start();
-
-    void reject();
-  }
-
-  private final TimerThread timer = new TimerThread("admission-control");
+  private final LongSupplier millis;
+  private final BiConsumer<Runnable, Duration> timer;
+  private final QueueProbes probes;
+  private final OverloadEpisodes episodes;
   private final AtomicInteger unread = new AtomicInteger();
-  private final QueueProbes probes = new QueueProbes();
-  private final OverloadEpisodes episodes = new OverloadEpisodes(System::nanoTime);
+  private final AtomicBoolean rangesBehind = new AtomicBoolean();
+  private final AtomicBoolean scansBehind = new AtomicBoolean();
 
   /** Collected under the lock, and announced after it. */
-  @GuardedBy("this")
-  private List<Runnable> decisions = new ArrayList<>();
+  private final Queue<Runnable> decisions = new ConcurrentLinkedQueue<>();
 
   @GuardedBy("this")
-  private final CallQueue<Applicant> queue =
-      new CallQueue<>(call -> decide(call::start), call -> decide(call::reject));
+  private final CallQueue queue = new CallQueue(decisions::add);
 
   /** Scans have their own limit, so that a slow one does not throttle the short calls. */
   @GuardedBy("this")
-  private final CallQueue<Applicant> scans =
-      new CallQueue<>(call -> decide(call::start), call -> decide(call::reject));
+  private final CallQueue scans = new CallQueue(decisions::add);
 
   @GuardedBy("this")
   private boolean ticking;
 
   @GuardedBy("this")
-  private long activeAt = System.nanoTime();
+  private long activeAt;
 
-  @GuardedBy("this")
-  private long caughtUpAt = activeAt;
-
-  private final AtomicBoolean rangesBehind = new AtomicBoolean();
-  private final AtomicBoolean scansBehind = new AtomicBoolean();
-
-  private AdmissionControl() {}
+  AdmissionControl(LongSupplier nanos, BiConsumer<Runnable, Duration> timer) {
+    this.timer = timer;
+    millis = () -> TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
+    probes = new QueueProbes(millis);
+    episodes = new OverloadEpisodes(nanos);
+    activeAt = millis.getAsLong();
+  }
 
   public static AdmissionControl ofProcess() {
     return OF_PROCESS;
@@ -89,14 +78,8 @@ public final class AdmissionControl {
     scansBehind.set(true);
   }
 
-  /**
-   * Declares the process one of at least three nodes. They share the callers, and must each detect
-   * a surge before the connections of all three have used up their callers' timeouts.
-   */
-  public synchronized void shareCallersWithOtherNodes() {
-    queue.setSurgeCalls(NODE_SURGE_CALLS);
-    scans.setSurgeCalls(NODE_SURGE_CALLS);
-  }
+  /** Does nothing, because every process has the same bound on its queue. */
+  public void shareCallersWithOtherNodes() {}
 
   /** Counts the accepted connections that wait for an event loop. Each will bring a call. */
   public AtomicInteger unreadConnections() {
@@ -112,21 +95,21 @@ public final class AdmissionControl {
     return episodes;
   }
 
-  /** Adds a call, and returns the action that ends it. */
-  Runnable enter(String namespace, CallClass kind, Applicant applicant) {
-    CallQueue.Call<Applicant> call;
-    List<Runnable> decided;
-    synchronized (this) {
-      noteActivity();
-      call = queueOf(kind).add(namespace, kind, applicant);
-      if (!ticking && queueOf(kind).needsTicks()) {
-        ticking = true;
-        var unused = timer.schedule(this::tick, TICK);
-      }
-      decided = takeDecisions();
+  synchronized CallQueue.State add(CallQueue.Call call) {
+    advance();
+    CallQueue.State state = queueOf(call.kind).add(call);
+    if (!ticking) {
+      scheduleTick();
     }
-    decided.forEach(Runnable::run);
-    return () -> end(kind, call);
+    return state;
+  }
+
+  void end(CallQueue.Call call, boolean left) {
+    synchronized (this) {
+      advance();
+      queueOf(call.kind).end(call, left);
+    }
+    announce();
   }
 
   synchronized boolean tryReject(String namespace, CallClass kind) {
@@ -147,62 +130,42 @@ public final class AdmissionControl {
   }
 
   @GuardedBy("this")
-  private CallQueue<Applicant> queueOf(CallClass kind) {
-    return kind == CallClass.SCAN ? scans : queue;
+  private CallQueue queueOf(CallClass kind) {
+    return kind == CallClass.SCAN || kind == CallClass.EXPORT ? scans : queue;
   }
 
-  private void end(CallClass kind, CallQueue.Call<Applicant> call) {
-    List<Runnable> decided;
-    synchronized (this) {
-      queueOf(kind).end(call);
-      decided = takeDecisions();
+  @GuardedBy("this")
+  private void scheduleTick() {
+    ticking = queue.needsTicks() || scans.needsTicks();
+    if (ticking) {
+      timer.accept(this::tick, TICK);
     }
-    decided.forEach(Runnable::run);
   }
 
   private void tick() {
-    boolean tasksQueued = probes.sample();
-    List<Runnable> decided;
+    long delay = probes.sample();
     synchronized (this) {
-      ticking = queue.needsTicks() || scans.needsTicks();
-      if (ticking) {
-        var unused = timer.schedule(this::tick, TICK);
-      }
-      noteActivity();
-      if (activeAt - caughtUpAt < 0) {
-        queue.forgetGrowth();
-        scans.forgetGrowth();
-      }
-      queue.tick(rangesBehind.getAndSet(false) || tasksQueued, /* yields= */ false, unread.get());
-      scans.tick(
-          scansBehind.getAndSet(false) || tasksQueued,
-          /* yields= */ queue.isShedding(),
-          unread.get());
-      decided = takeDecisions();
+      scheduleTick();
+      advance();
+      long rangeDelay = rangesBehind.getAndSet(false) ? Long.MAX_VALUE : delay;
+      long scanDelay = scansBehind.getAndSet(false) ? Long.MAX_VALUE : delay;
+      queue.tick(rangeDelay, /* yields= */ false, unread.get());
+      scans.tick(scanDelay, /* yields= */ queue.isShedding(), unread.get());
     }
-    decided.forEach(Runnable::run);
+    announce();
+  }
+
+  private void announce() {
+    for (Runnable next = decisions.poll(); next != null; next = decisions.poll()) {
+      next.run();
+    }
   }
 
   @GuardedBy("this")
-  private void noteActivity() {
-    long now = System.nanoTime();
-    if (now - activeAt > SILENCE_NANOS) {
-      caughtUpAt = now + Math.min(now - activeAt, MAX_CATCH_UP_NANOS);
-    }
+  private void advance() {
+    long now = millis.getAsLong();
+    queue.advance(now - activeAt);
+    scans.advance(now - activeAt);
     activeAt = now;
-  }
-
-  private synchronized void decide(Runnable decision) {
-    decisions.add(decision);
-  }
-
-  @GuardedBy("this")
-  private List<Runnable> takeDecisions() {
-    if (decisions.isEmpty()) {
-      return List.of();
-    }
-    List<Runnable> taken = decisions;
-    decisions = new ArrayList<>();
-    return taken;
   }
 }

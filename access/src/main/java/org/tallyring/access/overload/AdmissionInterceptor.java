@@ -10,6 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.RequestNamespaces;
@@ -24,13 +25,21 @@ import org.tallyring.proto.error.Errors;
 public final class AdmissionInterceptor implements ServerInterceptor {
   private final Entrance entrance;
   private final Supplier<Executor> executors;
+  private final Predicate<Object> exempt;
+
+  public AdmissionInterceptor(Entrance entrance, Supplier<Executor> executors) {
+    this(entrance, executors, request -> false);
+  }
 
   /**
    * Creates the interceptor.
    *
    * @param executors chooses, on the thread of a call, where it starts after a wait
+   * @param exempt selects the requests that never queue
    */
-  public AdmissionInterceptor(Entrance entrance, Supplier<Executor> executors) {
+  public AdmissionInterceptor(
+      Entrance entrance, Supplier<Executor> executors, Predicate<Object> exempt) {
+    this.exempt = exempt;
     this.entrance = entrance;
     this.executors = executors;
   }
@@ -53,7 +62,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     private @Nullable MessageLite request;
 
     @GuardedBy("this")
-    private @Nullable Runnable end;
+    private Entrance.@Nullable Exit exit;
 
     @GuardedBy("this")
     private boolean ended;
@@ -79,13 +88,12 @@ public final class AdmissionInterceptor implements ServerInterceptor {
 
     @Override
     public synchronized void onHalfClose() {
-      CallClass kind =
-          request == null ? null : Entrance.classOf(call.getMethodDescriptor(), request);
-      if (request == null || kind == null || ended) {
+      CallClass kind = request == null ? null : CallClass.of(call.getMethodDescriptor(), request);
+      if (request == null || kind == null || ended || exempt.test(request)) {
         start();
         return;
       }
-      end =
+      exit =
           entrance.enter(
               RequestNamespaces.of(request),
               kind,
@@ -93,7 +101,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
               this::start,
               this::close);
       if (ended) {
-        release();
+        release(/* left= */ false);
       }
     }
 
@@ -118,22 +126,22 @@ public final class AdmissionInterceptor implements ServerInterceptor {
 
     @Override
     public synchronized void onComplete() {
-      release();
+      release(/* left= */ false);
       super.onComplete();
     }
 
     @Override
     public synchronized void onCancel() {
-      release();
+      release(/* left= */ true);
       super.onCancel();
     }
 
     @GuardedBy("this")
-    private void release() {
+    private void release(boolean left) {
       ended = true;
       memory.release();
-      if (end != null) {
-        end.run();
+      if (exit != null) {
+        exit.end(left);
       }
     }
   }

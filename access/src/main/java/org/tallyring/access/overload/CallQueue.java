@@ -1,11 +1,9 @@
 package org.tallyring.access.overload;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -14,161 +12,177 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Decides which calls start, wait or are rejected. Pure, and not thread-safe.
+ * Decides which calls start, wait or are rejected. Pure, and not thread-safe. Times are in
+ * milliseconds.
  *
- * <p>Calls beyond the {@link ConcurrencyLimit} wait in one <em>flow</em> per namespace and {@link
- * CallClass}. The flow with the least running weight goes next, so only the heaviest flows wait.
+ * <p>Calls beyond the {@link ConcurrencyLimit} wait in one <em>flow</em> per namespace, {@link
+ * CallClass} and patience. The flow with the least running weight goes next, so only the heaviest
+ * flows wait.
  *
  * <p>A long queue is not yet an overload: a burst drains, and callers that wait for their responses
- * form a queue of constant length. An <em>episode</em> begins when the queue is old or large and
- * still growing, or when a caller leaves it. During an episode, a flow whose calls wait long is
- * <em>shed</em>: it keeps a short queue, and its other calls are rejected on arrival.
+ * form a queue of constant length. A flow is <em>shed</em> once a call has waited so long that it
+ * could no longer meet its deadline. It then keeps a short queue, serves the newest call first, and
+ * has its other calls rejected on arrival.
  *
- * <p>Time is counted in ticks of 25 ms, so a pause of the process ages no call.
+ * <p>Most HTTP clients declare no deadline. They reveal it when they leave.
  */
-final class CallQueue<T> {
-  /** A growing queue begins an episode once a call has waited for 1 s. */
-  static final int GROWING_WAIT_TICKS = 40;
+final class CallQueue {
+  static final int TICK = 25;
 
-  /** It does so at once with more calls than this, so that 1,000 callers can still wait. */
-  static final int SURGE_CALLS = 1_024;
+  /** Callers with a shorter timeout queue separately, so they get no patient one rejected. */
+  static final int PATIENT_TIMEOUT = 5_000;
 
-  /** Any queue begins one after 8 s, shortly before the server's own timeout. */
-  static final int MAX_WAIT_TICKS = 320;
+  /** The longest wait, shortly before the server's own timeout. */
+  private static final int MAX_WAIT = 8_000;
 
-  /** During an episode, a call is rejected after 500 ms. */
-  static final int EPISODE_WAIT_TICKS = 20;
+  /** The longest wait in any flow, while patient callers are rejected. */
+  private static final int MAX_WAIT_WHILE_SHEDDING = 500;
 
-  /** A caller that leaves before 100 ms has reasons of its own. */
-  static final int IMPATIENT_TICKS = 4;
+  /** With more waiting calls, the longest flow is shed. */
+  private static final int MAX_WAITING = 4_096;
 
-  /** An episode, and the shedding of a flow, end after 1 s without a rejection. */
-  static final int QUIET_TICKS = 40;
+  /** A caller that leaves earlier has reasons of its own. */
+  private static final int MIN_TIMEOUT = 100;
+
+  /** The shedding of a flow ends after this time without a rejection. */
+  private static final int QUIET = 1_000;
 
   /** A flow may run this much weight beyond the limit, so it need not wait for others' calls. */
   private static final int RESERVED_WEIGHT = 4;
 
   /** The most calls of all flows that run beyond the limit. */
-  static final int MAX_RESERVED_CALLS = 16;
+  private static final int MAX_RESERVED_CALLS = 16;
 
-  private enum State {
+  enum State {
     WAITING,
     RUNNING,
     ENDED
   }
 
+  private record FlowKey(String namespace, CallClass kind, boolean patient) {}
+
   /** A call, from its arrival to its end. */
-  static final class Call<T> {
-    private final T value;
-    private final Flow<T> flow;
-    private final long number;
-    private State state = State.WAITING;
-    private long sinceTick;
+  static final class Call {
+    final CallClass kind;
+    private final FlowKey key;
+    private final long timeout;
+    private final Consumer<State> afterWait;
+    private State state = State.ENDED;
+    private long number;
+    private long arrivedAt;
+    private long startedAt;
     private boolean reserved;
 
-    private Call(T value, Flow<T> flow, long number, long tick) {
-      this.value = value;
-      this.flow = flow;
-      this.number = number;
-      sinceTick = tick;
+    /**
+     * Describes a call.
+     *
+     * @param timeout the time until the caller's deadline
+     * @param afterWait learns whether a waiting call runs or is rejected
+     */
+    Call(String namespace, CallClass kind, long timeout, Consumer<State> afterWait) {
+      this.kind = kind;
+      this.afterWait = afterWait;
+      key = new FlowKey(namespace, kind, timeout >= PATIENT_TIMEOUT);
+      this.timeout = timeout;
     }
   }
 
-  private record FlowKey(String namespace, CallClass kind) {}
-
-  private static final class Flow<T> {
+  private static final class Flow {
     final FlowKey key;
-    final int weight;
-    final Set<Call<T>> waiting = new LinkedHashSet<>();
+    final NavigableSet<Call> waiting = new TreeSet<>(Comparator.comparingLong(call -> call.number));
     int running;
-    long rejectedTick;
+    long rejectedAt;
+
+    /** The timeout of the last caller that has left. It applies to all while the flow is shed. */
+    long timeout = Long.MAX_VALUE;
 
     Flow(FlowKey key) {
       this.key = key;
-      weight = key.kind().weight;
-    }
-
-    Call<T> oldest() {
-      return waiting.iterator().next();
     }
   }
 
-  private final Consumer<T> onStart;
-  private final Consumer<T> onReject;
+  private final Consumer<Runnable> decisions;
   private final ConcurrencyLimit limit = new ConcurrencyLimit();
-  private final QueueGrowth growth = new QueueGrowth();
-  private final Map<FlowKey, Flow<T>> flows = new HashMap<>();
-  private final Set<Flow<T>> shed = new HashSet<>();
+  private final Map<FlowKey, Flow> flows = new HashMap<>();
+  private final Set<Flow> shed = new HashSet<>();
 
   /** The flows with waiting calls. A flow is removed while its position changes. */
-  private final NavigableSet<Flow<T>> turns =
+  private final NavigableSet<Flow> turns =
       new TreeSet<>(
-          Comparator.<Flow<T>>comparingInt(flow -> flow.running)
-              .thenComparingLong(flow -> flow.oldest().number));
+          Comparator.<Flow>comparingInt(flow -> flow.running)
+              .thenComparingLong(flow -> flow.waiting.first().number));
 
-  private long tick;
+  private long now;
   private long arrivals;
   private int running;
   private int reservedCalls;
   private int waiting;
-  private int runningCalls;
-  private int surgeCalls = SURGE_CALLS;
   private boolean limitReached;
 
-  /** The listeners must not call the queue. */
-  CallQueue(Consumer<T> onStart, Consumer<T> onReject) {
-    this.onStart = onStart;
-    this.onReject = onReject;
+  /** Creates a queue whose owner runs {@code decisions}, once the queue's method has returned. */
+  CallQueue(Consumer<Runnable> decisions) {
+    this.decisions = decisions;
+  }
+
+  /** Advances the time. A long silence may be a pause of the process, which ages no call. */
+  void advance(long elapsed) {
+    now += Math.min(elapsed, 4 * TICK);
   }
 
   /** Starts, queues or rejects a call. */
-  Call<T> add(String namespace, CallClass kind, T value) {
-    Flow<T> flow = flows.computeIfAbsent(new FlowKey(namespace, kind), Flow::new);
-    Call<T> call = new Call<>(value, flow, arrivals++, tick);
+  State add(Call call) {
+    Flow flow = flowOf(call);
+    call.number = arrivals++;
+    call.arrivedAt = now;
+    limitReached |= running >= limit.value();
     if (running < limit.value()) {
-      start(call);
-      return call;
-    }
-    limitReached = true;
-    if (!shed.contains(flow)
-        && flow.waiting.isEmpty()
+      start(flow, call);
+    } else if (flow.waiting.isEmpty()
         && flow.running < RESERVED_WEIGHT
         && reservedCalls < MAX_RESERVED_CALLS) {
       call.reserved = true;
       reservedCalls++;
-      start(call);
-    } else if (isFull(flow)) {
-      reject(call);
-    } else {
+      start(flow, call);
+    } else if (!tryReject(flow)) {
+      call.state = State.WAITING;
       flow.waiting.add(call);
       waiting++;
       turns.add(flow);
     }
-    return call;
+    return call.state;
   }
 
-  /** Rejects a call if {@link #add} would, and returns whether so. Otherwise changes nothing. */
+  /** Rejects a patient call if {@link #add} would, and returns whether so. */
   boolean tryReject(String namespace, CallClass kind) {
-    Flow<T> flow = flows.get(new FlowKey(namespace, kind));
-    if (flow == null || !isFull(flow)) {
-      return false;
-    }
-    flow.rejectedTick = tick;
-    return true;
+    Flow flow = flows.get(new FlowKey(namespace, kind, true));
+    return flow != null && tryReject(flow);
+  }
+
+  private boolean tryReject(Flow flow) {
+    boolean full = shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow);
+    flow.rejectedAt = full ? now : flow.rejectedAt;
+    return full;
   }
 
   /** Ends a call that has its response, or whose caller has left. Repeated calls do nothing. */
-  void end(Call<T> call) {
-    Flow<T> flow = call.flow;
+  void end(Call call, boolean left) {
+    Flow flow = flowOf(call);
+    long age = now - call.arrivedAt;
+    boolean timedOut = left && age >= MIN_TIMEOUT;
+    flow.timeout = timedOut ? age : shed.contains(flow) ? flow.timeout : Long.MAX_VALUE;
     if (call.state == State.RUNNING) {
-      limit.ended(tick - call.sinceTick);
-      runningCalls--;
+      if (needsTicks()) {
+        limit.ended(now - call.startedAt, Math.min(call.timeout, flow.timeout));
+      }
       reservedCalls -= call.reserved ? 1 : 0;
-      changeRunning(flow, -flow.weight);
+      changeRunning(flow, -call.kind.weight);
+      if (timedOut && call.startedAt - call.arrivedAt >= age / 2) {
+        shed(flow);
+      }
       startWaiting();
     } else if (call.state == State.WAITING) {
-      dequeue(call);
-      if (tick - call.sinceTick >= IMPATIENT_TICKS) {
+      dequeue(flow, call);
+      if (timedOut) {
         shed(flow);
       }
     }
@@ -177,37 +191,29 @@ final class CallQueue<T> {
   }
 
   /**
-   * Advances the time.
+   * Adapts the limit, and rejects the calls that have waited too long.
    *
-   * @param tasksQueued see {@link ConcurrencyLimit#tick}
+   * @param taskDelay see {@link ConcurrencyLimit#tick}
    * @param yields the same
    * @param unread the calls that have arrived, but that the transport has not read yet
    */
-  void tick(boolean tasksQueued, boolean yields, int unread) {
-    tick++;
-    limit.tick(tasksQueued, yields, running, limitReached || waiting > 0);
+  void tick(long taskDelay, boolean yields, int unread) {
+    limit.tick(taskDelay, yields, running, limitReached || waiting > 0);
     limitReached = false;
-    startWaiting();
-    growth.add(waiting + unread);
-    // Running calls may be waiting for a failover, so they count only towards the size.
-    if (growth.isSustained()
-        && runningCalls + waiting + unread > surgeCalls
-        && shed.isEmpty()
-        && !turns.isEmpty()) {
+    if (waiting + unread > MAX_WAITING && !turns.isEmpty()) {
       shed(Collections.max(turns, Comparator.comparingInt(flow -> flow.waiting.size())));
     }
     int maxWait =
-        !shed.isEmpty()
-            ? EPISODE_WAIT_TICKS
-            : growth.isSustained() ? GROWING_WAIT_TICKS : MAX_WAIT_TICKS;
-    for (Flow<T> flow : List.copyOf(turns)) {
-      while (!flow.waiting.isEmpty() && tick - flow.oldest().sinceTick >= maxWait) {
+        shed.stream().anyMatch(flow -> flow.key.patient()) ? MAX_WAIT_WHILE_SHEDDING : MAX_WAIT;
+    for (Flow flow : List.copyOf(turns)) {
+      while (!flow.waiting.isEmpty() && isLate(flow.waiting.first(), maxWait)) {
         rejectOldest(flow);
         shed(flow);
       }
     }
-    for (Flow<T> flow : new ArrayList<>(shed)) {
-      if (tick - flow.rejectedTick >= QUIET_TICKS) {
+    startWaiting();
+    for (Flow flow : List.copyOf(shed)) {
+      if (now - flow.rejectedAt >= QUIET) {
         shed.remove(flow);
         removeIfUnused(flow);
       }
@@ -216,16 +222,7 @@ final class CallQueue<T> {
 
   /** Whether ticks can change anything. Without load, a server then needs no timer. */
   boolean needsTicks() {
-    return running >= ConcurrencyLimit.MIN || !shed.isEmpty() || !growth.isEmpty();
-  }
-
-  /** Disregards the growth of the queue so far. */
-  void forgetGrowth() {
-    growth.restart();
-  }
-
-  void setSurgeCalls(int calls) {
-    surgeCalls = calls;
+    return running >= ConcurrencyLimit.MIN || !shed.isEmpty();
   }
 
   boolean isShedding() {
@@ -240,18 +237,23 @@ final class CallQueue<T> {
     return limit.value();
   }
 
-  private boolean isFull(Flow<T> flow) {
-    return shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow);
+  private Flow flowOf(Call call) {
+    return flows.computeIfAbsent(call.key, Flow::new);
   }
 
-  /** The shed flows share a queue that takes half as long as a running call. */
-  private int maxWaiting(Flow<T> flow) {
-    return Math.max(1, limit.value() / 2 / shed.size() / flow.weight);
+  private boolean isLate(Call call, int maxWait) {
+    long spare = call.timeout - 2 * ConcurrencyLimit.targetOf(call.timeout);
+    return now - call.arrivedAt >= Math.min(spare, maxWait);
   }
 
-  private void shed(Flow<T> flow) {
+  /** The shed flows share a short queue, which only refills the limit when calls end together. */
+  private int maxWaiting(Flow flow) {
+    return Math.max(1, limit.value() / 8 / shed.size() / flow.key.kind().weight);
+  }
+
+  private void shed(Flow flow) {
     shed.add(flow);
-    flow.rejectedTick = tick;
+    flow.rejectedAt = now;
     while (flow.waiting.size() > maxWaiting(flow)) {
       rejectOldest(flow);
     }
@@ -259,34 +261,28 @@ final class CallQueue<T> {
 
   private void startWaiting() {
     while (running < limit.value() && !turns.isEmpty()) {
-      Call<T> next = turns.first().oldest();
-      dequeue(next);
-      start(next);
+      Flow flow = turns.first();
+      Call next = shed.contains(flow) ? flow.waiting.last() : flow.waiting.first();
+      dequeue(flow, next);
+      start(flow, next);
+      decisions.accept(() -> next.afterWait.accept(State.RUNNING));
     }
   }
 
-  private void start(Call<T> call) {
+  private void start(Flow flow, Call call) {
     call.state = State.RUNNING;
-    runningCalls++;
-    call.sinceTick = tick;
-    changeRunning(call.flow, call.flow.weight);
-    onStart.accept(call.value);
+    call.startedAt = now;
+    changeRunning(flow, call.kind.weight);
   }
 
-  private void rejectOldest(Flow<T> flow) {
-    Call<T> oldest = flow.oldest();
-    dequeue(oldest);
-    reject(oldest);
+  private void rejectOldest(Flow flow) {
+    Call oldest = flow.waiting.first();
+    dequeue(flow, oldest);
+    oldest.state = State.ENDED;
+    decisions.accept(() -> oldest.afterWait.accept(State.ENDED));
   }
 
-  private void reject(Call<T> call) {
-    call.state = State.ENDED;
-    call.flow.rejectedTick = tick;
-    onReject.accept(call.value);
-  }
-
-  private void dequeue(Call<T> call) {
-    Flow<T> flow = call.flow;
+  private void dequeue(Flow flow, Call call) {
     turns.remove(flow);
     flow.waiting.remove(call);
     waiting--;
@@ -295,7 +291,7 @@ final class CallQueue<T> {
     }
   }
 
-  private void changeRunning(Flow<T> flow, int weight) {
+  private void changeRunning(Flow flow, int weight) {
     boolean waits = !flow.waiting.isEmpty() && turns.remove(flow);
     flow.running += weight;
     running += weight;
@@ -304,7 +300,7 @@ final class CallQueue<T> {
     }
   }
 
-  private void removeIfUnused(Flow<T> flow) {
+  private void removeIfUnused(Flow flow) {
     if (flow.running == 0 && flow.waiting.isEmpty() && !shed.contains(flow)) {
       flows.remove(flow.key, flow);
     }

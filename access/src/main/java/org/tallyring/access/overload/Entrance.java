@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
@@ -12,11 +13,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -26,14 +29,22 @@ import org.tallyring.access.RequestNamespaces;
 import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.LoadShedding;
-import org.tallyring.proto.round.SmallReads;
-import org.tallyring.proto.v1.GetSeriesRequest;
-import org.tallyring.proto.v1.QueryRequest;
 
 /**
  * Passes the calls of one server through {@link AdmissionControl}, and meters them. Thread-safe.
  */
 public final class Entrance {
+  /** Must be notified when a call has ended. */
+  public interface Exit extends Runnable {
+    /** Ends the call; {@code left} says whether its caller has left before the response. */
+    void end(boolean left);
+
+    @Override
+    default void run() {
+      end(/* left= */ false);
+    }
+  }
+
   /** Built once, because a rejection must be cheap. Their retry delays are 0.5 to 1.5 s. */
   private static final List<StatusRuntimeException> REJECTIONS =
       IntStream.rangeClosed(10, 30)
@@ -52,24 +63,38 @@ public final class Entrance {
   private final AdmissionControl control;
   private final MeterRegistry registry;
   private final String server;
+  private final Supplier<@Nullable Deadline> deadlines;
 
   /** Callers choose the names, so only those that exist may reach the metrics and the log. */
   private final AsyncLoadingCache<String, String> reportedNames;
 
   private final Map<String, Counter> rejected = new ConcurrentHashMap<>();
 
-  /**
-   * Registers the meters.
-   *
-   * @param server the value of the {@code server} tag
-   * @param namespaces looks up a namespace, and fails if it does not exist
-   */
+  /** Creates the entrance of a server whose calls have their deadlines in gRPC's context. */
   public Entrance(
       AdmissionControl control,
       MeterRegistry registry,
       String server,
       Function<String, CompletableFuture<?>> namespaces) {
+    this(control, registry, server, namespaces, () -> Context.current().getDeadline());
+  }
+
+  /**
+   * Registers the meters.
+   *
+   * @param server the value of the {@code server} tag
+   * @param namespaces looks up a namespace, and fails if it does not exist
+   * @param deadlines returns the deadline of the call that the current thread handles, if it has
+   *     one
+   */
+  public Entrance(
+      AdmissionControl control,
+      MeterRegistry registry,
+      String server,
+      Function<String, CompletableFuture<?>> namespaces,
+      Supplier<@Nullable Deadline> deadlines) {
     this.control = control;
+    this.deadlines = deadlines;
     this.registry = registry;
     this.server = server;
     reportedNames =
@@ -96,46 +121,37 @@ public final class Entrance {
   /**
    * Starts or rejects a call, now or later.
    *
-   * @param executor runs a decision that is made later, or on another thread
-   * @return must run when the call has ended or its caller has left
+   * @param executor runs a decision that is made later
    */
-  public Runnable enter(
+  public Exit enter(
       String namespace,
       CallClass kind,
       Executor executor,
       Runnable start,
       Consumer<StatusRuntimeException> reject) {
-    var applicant =
-        new AdmissionControl.Applicant() {
-          /** Other threads may read a stale value, which is not their own thread either. */
-          @Nullable Thread entering = Thread.currentThread();
-
-          @Override
-          public void start() {
-            run(start);
-          }
-
-          @Override
-          public void reject() {
-            StatusRuntimeException rejection = rejection(namespace);
-            run(() -> reject.accept(rejection));
-          }
-
-          private void run(Runnable decision) {
-            if (Thread.currentThread().equals(entering)) {
-              decision.run();
-              return;
-            }
-            try {
-              executor.execute(decision);
-            } catch (RejectedExecutionException stopping) {
-              // The server closes its connections, which ends the call.
-            }
+    Consumer<CallQueue.State> decide =
+        state -> {
+          if (state == CallQueue.State.RUNNING) {
+            start.run();
+          } else if (state == CallQueue.State.ENDED) {
+            reject.accept(rejection(namespace));
           }
         };
-    Runnable end = control.enter(namespace, kind, applicant);
-    applicant.entering = null;
-    return end;
+    Deadline deadline = deadlines.get();
+    CallQueue.Call call =
+        new CallQueue.Call(
+            namespace,
+            kind,
+            deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.MILLISECONDS),
+            state -> {
+              try {
+                executor.execute(() -> decide.accept(state));
+              } catch (RejectedExecutionException stopping) {
+                // The server closes its connections, which ends the call.
+              }
+            });
+    decide.accept(control.add(call));
+    return left -> control.end(call, left);
   }
 
   /**
@@ -160,10 +176,6 @@ public final class Entrance {
   public <Q extends MessageLite, R> Handler<Q, R> guard(
       MethodDescriptor<Q, R> method, Supplier<Executor> executors, Handler<Q, R> handler) {
     return (request, deadline, cancelled) -> {
-      CallClass kind = classOf(method, request);
-      if (kind == null) {
-        return handler.start(request, deadline, cancelled);
-      }
       CompletableFuture<R> result = new CompletableFuture<>();
       Runnable start =
           () -> {
@@ -173,14 +185,14 @@ public final class Entrance {
                   result::completeExceptionally);
             }
           };
-      Runnable end =
+      Exit exit =
           enter(
               RequestNamespaces.of(request),
-              kind,
+              Objects.requireNonNull(CallClass.of(method, request)),
               Context.current().fixedContextExecutor(executors.get()),
               start,
               result::completeExceptionally);
-      var unused = result.whenComplete((response, failure) -> end.run());
+      var unused = result.whenComplete((response, failure) -> exit.end(result.isCancelled()));
       return result;
     };
   }
@@ -188,15 +200,6 @@ public final class Entrance {
   private static <R> void relay(CompletableFuture<R> read, CompletableFuture<R> result) {
     var unused = read.thenApply(result::complete).exceptionally(result::completeExceptionally);
     var unusedCancellation = result.whenComplete((response, failure) -> read.cancel(false));
-  }
-
-  /** A general query may be a count or a rank, and the series of one key needs no scan. */
-  static @Nullable CallClass classOf(MethodDescriptor<?, ?> method, MessageLite request) {
-    CallClass kind = CallClass.of(method.getFullMethodName(), request.getSerializedSize());
-    if (kind != null && request instanceof QueryRequest query && SmallReads.isSmall(query)) {
-      return query.getRankOf().isEmpty() ? CallClass.SINGLE : CallClass.RANK;
-    }
-    return request instanceof GetSeriesRequest ? CallClass.RANK : kind;
   }
 
   private StatusRuntimeException rejection(String namespace) {

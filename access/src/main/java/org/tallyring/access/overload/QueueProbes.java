@@ -4,15 +4,18 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 
 /**
  * Measures the queueing delay of executors with empty tasks. The delay includes the wait for a
  * core. Thread-safe, but only one thread may sample.
  */
 final class QueueProbes {
-  private static final class Probe implements Runnable {
+  private final class Probe implements Runnable {
     final Executor executor;
     volatile boolean queued;
+    volatile long delay;
+    long sentAt;
 
     Probe(Executor executor) {
       this.executor = executor;
@@ -20,11 +23,17 @@ final class QueueProbes {
 
     @Override
     public void run() {
+      delay = millis.getAsLong() - sentAt;
       queued = false;
     }
   }
 
   private final List<Probe> probes = new CopyOnWriteArrayList<>();
+  private final LongSupplier millis;
+
+  QueueProbes(LongSupplier millis) {
+    this.millis = millis;
+  }
 
   /** Adds an executor, and returns the action that removes it. */
   Runnable add(Executor executor) {
@@ -33,14 +42,17 @@ final class QueueProbes {
     return () -> probes.remove(probe);
   }
 
-  /** Returns whether an earlier probe is still queued, and sends the next ones. */
-  boolean sample() {
-    boolean delayed = false;
-    for (Probe probe : List.copyOf(probes)) {
+  /** Returns the longest wait of the earlier probes in milliseconds, and sends the next ones. */
+  long sample() {
+    long now = millis.getAsLong();
+    long longest = 0;
+    for (Probe probe : probes) {
       if (probe.queued) {
-        delayed = true;
+        longest = Math.max(longest, now - probe.sentAt);
         continue;
       }
+      longest = Math.max(longest, probe.delay);
+      probe.sentAt = now;
       probe.queued = true;
       try {
         probe.executor.execute(probe);
@@ -48,6 +60,6 @@ final class QueueProbes {
         probes.remove(probe);
       }
     }
-    return delayed;
+    return longest;
   }
 }

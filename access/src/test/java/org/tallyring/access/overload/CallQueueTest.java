@@ -9,13 +9,15 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.testkit.Seed;
 
-/** Runs the queue in front of a simulated server that ends a fixed number of calls per tick. */
+/**
+ * Runs the queue in front of a simulated server that ends a fixed number of calls per tick. The
+ * callers declare no deadline; {@link DeadlineSimulationTest} has those that do.
+ */
 final class CallQueueTest {
   private static final int TICKS_PER_SECOND = 40;
   private static final int TIMEOUT_TICKS = 2 * TICKS_PER_SECOND;
@@ -32,7 +34,7 @@ final class CallQueueTest {
     final String namespace;
     final CallClass kind;
     final int arrival = now;
-    CallQueue.@Nullable Call<Request> call;
+    final CallQueue.Call call;
     Outcome outcome = Outcome.OPEN;
     boolean started;
     int ticks;
@@ -40,6 +42,15 @@ final class CallQueueTest {
     Request(String namespace, CallClass kind) {
       this.namespace = namespace;
       this.kind = kind;
+      call = new CallQueue.Call(namespace, kind, Long.MAX_VALUE, this::decide);
+    }
+
+    void decide(CallQueue.State state) {
+      if (state == CallQueue.State.RUNNING) {
+        start(this);
+      } else if (state == CallQueue.State.ENDED) {
+        end(Outcome.REJECTED);
+      }
     }
 
     void end(Outcome result) {
@@ -47,8 +58,8 @@ final class CallQueueTest {
         outcome = result;
         ticks = now - arrival;
       }
-      if (call != null && result != Outcome.REJECTED) {
-        queue.end(call);
+      if (result != Outcome.REJECTED) {
+        queue.end(call, /* left= */ result == Outcome.TIMED_OUT);
       }
     }
   }
@@ -56,8 +67,7 @@ final class CallQueueTest {
   private final Random random = new Random(Seed.get());
   private final Queue<Request> work = new ArrayDeque<>();
   private final List<Request> requests = new ArrayList<>();
-  private final CallQueue<Request> queue =
-      new CallQueue<>(this::start, request -> request.end(Outcome.REJECTED));
+  private final CallQueue queue = new CallQueue(Runnable::run);
 
   /** These calls wait for a failover: they run, but take no work and do not end. */
   private Predicate<Request> stuck = request -> false;
@@ -79,7 +89,7 @@ final class CallQueueTest {
     for (int i = 0; i < calls; i++) {
       Request request = new Request(namespace, kind);
       requests.add(request);
-      request.call = queue.add(namespace, kind, request);
+      request.decide(queue.add(request.call));
     }
   }
 
@@ -90,10 +100,11 @@ final class CallQueueTest {
       work.remove().end(Outcome.SERVED);
     }
     now++;
+    queue.advance(CallQueue.TICK);
     while (unexpired < requests.size() && now - requests.get(unexpired).arrival >= timeoutTicks) {
       requests.get(unexpired++).end(Outcome.TIMED_OUT);
     }
-    queue.tick(/* tasksQueued= */ work.size() > CAPACITY, yields, 0);
+    queue.tick(/* taskDelay= */ work.size() > CAPACITY ? CallQueue.TICK : 0, yields, 0);
     return served;
   }
 
@@ -185,6 +196,17 @@ final class CallQueueTest {
   }
 
   @Test
+  void slowDownloadsDoNotHoldUpOtherScans() {
+    yields = true;
+    stuck = request -> request.kind == CallClass.EXPORT;
+    timeoutTicks = 10 * TICKS_PER_SECOND;
+    send(4, "flood", CallClass.EXPORT);
+    run(5, 0, CallClass.SCAN, () -> send(1, "flood", CallClass.SCAN));
+
+    assertThat(outcomes(request -> request.kind == CallClass.SCAN)).containsOnly(Outcome.SERVED);
+  }
+
+  @Test
   void aQueueThatYieldsRunsOnlyItsMinimum() {
     run(5, 2 * CAPACITY, CallClass.SCAN, () -> {});
     assertThat(queue.limit()).isGreaterThan(4 * ConcurrencyLimit.MIN);
@@ -197,7 +219,7 @@ final class CallQueueTest {
   @Test
   void theBacklogOfAPausePassesAlthoughItArrivesGradually() {
     timeoutTicks = 10 * TICKS_PER_SECOND;
-    run(1, 4 * CAPACITY, CallClass.SINGLE, queue::forgetGrowth);
+    run(1, 4 * CAPACITY, CallClass.SINGLE, () -> {});
     run(20, CAPACITY / 3, CallClass.SINGLE, () -> {});
     drain();
 

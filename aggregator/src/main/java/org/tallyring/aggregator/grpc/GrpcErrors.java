@@ -25,6 +25,12 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
   private static final GrpcExceptionHandlerFunction DEFAULT_HANDLER =
       GrpcExceptionHandlerFunction.of();
 
+  // Built once, because an overload ends thousands of calls per second with them.
+  private static final StatusRuntimeException CANCELLED =
+      withReason(Status.CANCELLED.withDescription("the caller cancelled the call").asException());
+  private static final StatusRuntimeException TIMED_OUT =
+      withReason(Status.DEADLINE_EXCEEDED.withDescription("the request timed out").asException());
+
   private static final Logger logger = LoggerFactory.getLogger(GrpcErrors.class);
 
   @Override
@@ -33,7 +39,11 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
       return status;
     }
     StatusRuntimeException error =
-        Errors.fromProto(Errors.toProto(classify(context, status, cause)));
+        ClientDisconnects.isCauseOf(cause)
+            ? CANCELLED
+            : cause instanceof RequestTimeoutException
+                ? TIMED_OUT
+                : withReason(classify(context, status, cause));
     if (error.getStatus().getCode() == Status.Code.INTERNAL) {
       logger.error("A call failed: {}", context, cause);
     }
@@ -44,14 +54,11 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     return error.getStatus();
   }
 
+  private static StatusRuntimeException withReason(Throwable failure) {
+    return Errors.fromProto(Errors.toProto(failure));
+  }
+
   private static Throwable classify(RequestContext context, Status status, Throwable cause) {
-    if (ClientDisconnects.isCauseOf(cause)) {
-      logger.debug("A caller disconnected before the response: {}", context, cause);
-      return Status.CANCELLED.withDescription("the caller cancelled the call").asRuntimeException();
-    }
-    if (cause instanceof RequestTimeoutException) {
-      return Status.DEADLINE_EXCEEDED.withDescription("the request timed out").asRuntimeException();
-    }
     if (isFromDecoding(cause)) {
       return Errors.of(
           Status.Code.INVALID_ARGUMENT,

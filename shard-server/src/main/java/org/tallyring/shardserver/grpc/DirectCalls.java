@@ -12,12 +12,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.tallyring.access.InFlightCalls;
 import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
@@ -25,20 +25,21 @@ import org.tallyring.shardserver.peer.ErrorInterceptor;
 
 /**
  * Gives the calls of an aggregator in this process the limits and errors of the RPCs. The
- * aggregator has authorized the requests. Thread-safe.
+ * aggregator has authorized and admitted the requests. Thread-safe.
  */
 final class DirectCalls {
   private static final int MAX_BURST = 256;
 
   private record Write(int bytes, Runnable start) {}
 
-  private final InFlightCalls calls;
   private final Executor executor;
   private final Executor serial;
-  private final BlockingQueue<Write> queue = new LinkedBlockingQueue<>();
 
-  DirectCalls(InFlightCalls calls, Executor executor) {
-    this.calls = calls;
+  /** Bounded, because a write stays here after its caller has left. */
+  private final BlockingQueue<Write> queue;
+
+  DirectCalls(int maxQueuedWrites, Executor executor) {
+    queue = new LinkedBlockingQueue<>(maxQueuedWrites);
     this.executor = executor;
     serial = MoreExecutors.newSequentialExecutor(executor);
   }
@@ -59,21 +60,16 @@ final class DirectCalls {
                         : start -> enqueue(new Write(request.getSerializedSize(), start))));
   }
 
-  <Q extends MessageLite, R> Handler<Q, R> lookup(Function<Q, CompletableFuture<R>> reader) {
+  static <Q extends MessageLite, R> Handler<Q, R> lookup(Function<Q, CompletableFuture<R>> reader) {
     return limited((request, deadline, cancelled) -> reader.apply(request));
   }
 
-  private <Q extends MessageLite, R> Handler<Q, R> limited(Handler<Q, R> handler) {
-    Handler<Q, R> admitted = internal(handler);
-    return (request, deadline, cancelled) -> {
-      ErrorInterceptor.checkSize(request);
-      calls.begin();
-      // A copy, because cancelling a future skips its own action.
-      return admitted
-          .start(request, deadline, cancelled)
-          .whenComplete((response, failure) -> calls.end())
-          .copy();
-    };
+  private static <Q extends MessageLite, R> Handler<Q, R> limited(Handler<Q, R> handler) {
+    return internal(
+        (request, deadline, cancelled) -> {
+          ErrorInterceptor.checkSize(request);
+          return handler.start(request, deadline, cancelled);
+        });
   }
 
   /** A call between servers, which is exempt from the limits. */
@@ -93,7 +89,9 @@ final class DirectCalls {
   }
 
   private void enqueue(Write write) {
-    queue.add(write);
+    if (!queue.offer(write)) {
+      throw Errors.fromProto(BatchResponses.overloaded().getError());
+    }
     serial.execute(this::startBurst);
   }
 

@@ -27,6 +27,7 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.round.ReadRoundService;
 import org.tallyring.proto.round.Scheduler;
+import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -183,12 +184,12 @@ public final class ShardServices implements AutoCloseable {
             series,
             new SourcePositionsReader(routing.fanOut, namespaces),
             executor);
-    var direct = new DirectCalls(calls, executor);
+    var direct = new DirectCalls(calls.limit(), executor);
     directMethods =
         DirectMethods.NONE
             .with(CounterServiceGrpc.getRecordMethod(), direct.write(rows::record))
-            .with(CounterServiceGrpc.getGetCountsMethod(), direct.lookup(counter::counts))
-            .with(CounterServiceGrpc.getGetSeriesMethod(), direct.lookup(series::series))
+            .with(CounterServiceGrpc.getGetCountsMethod(), DirectCalls.lookup(counter::counts))
+            .with(CounterServiceGrpc.getGetSeriesMethod(), DirectCalls.lookup(series::series))
             .with(
                 RangeServiceGrpc.getCollectTopKMethod(),
                 DirectCalls.internal(
@@ -197,14 +198,6 @@ public final class ShardServices implements AutoCloseable {
                 ScanServiceGrpc.getScanMethod(),
                 DirectCalls.internal(
                     (request, deadline, cancelled) -> scanEndpoint.run(request, cancelled)));
-    // The aggregator in this process has admitted its direct calls, but a round has not been.
-    DirectMethods roundMethods =
-        directMethods.with(
-            CounterServiceGrpc.getGetCountsMethod(),
-            entrance.guard(
-                CounterServiceGrpc.getGetCountsMethod(),
-                () -> executor,
-                direct.lookup(counter::counts)));
     Scheduler roundWriter = CallThreads.direct(routing.scheduler);
     services =
         List.of(
@@ -213,9 +206,11 @@ public final class ShardServices implements AutoCloseable {
                 ServerInterceptors.intercept(
                     new CounterBinding(counter),
                     new UnsafeRetryInterceptor(),
-                    new AdmissionInterceptor(entrance, () -> executor)),
+                    // An aggregator has admitted a small count, which costs as little as a
+                    // rejection.
+                    new AdmissionInterceptor(entrance, () -> executor, SmallReads::isSmall)),
             new ReadRoundService(
-                roundMethods, AuthorizationContext::requireCarried, () -> roundWriter),
+                directMethods, AuthorizationContext::requireCarried, () -> roundWriter),
             rangeEndpoint,
             scanEndpoint,
             admin,

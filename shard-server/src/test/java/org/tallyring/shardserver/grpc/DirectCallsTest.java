@@ -22,7 +22,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.access.InFlightCalls;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
@@ -117,20 +116,6 @@ final class DirectCallsTest {
   }
 
   @Test
-  void aCancelledReadReleasesItsSlot() {
-    CompletableFuture<RecordResponse> pending = new CompletableFuture<>();
-    var handler =
-        new DirectCalls(new InFlightCalls(1), Runnable::run)
-            .<RecordRequest, RecordResponse>lookup(request -> pending);
-    handler.start(RecordRequest.getDefaultInstance(), deadline, () -> true).cancel(false);
-
-    pending.complete(RecordResponse.getDefaultInstance());
-
-    assertThat(handler.start(RecordRequest.getDefaultInstance(), deadline, () -> false))
-        .isCompleted();
-  }
-
-  @Test
   void errorsEqualThoseOfTheRpc() {
     for (RecordRequest.Builder request :
         List.of(
@@ -170,26 +155,18 @@ final class DirectCallsTest {
   }
 
   @Test
-  void aRequestHoldsACallSlotUntilItEnds() {
+  void writesThatWaitForAThreadAreBounded() {
     List<Runnable> tasks = new ArrayList<>();
-    CompletableFuture<RecordResponse> response = new CompletableFuture<>();
-    DirectCalls calls = new DirectCalls(new InFlightCalls(1), tasks::add);
-    var writes = calls.write((request, until) -> response);
+    var writes =
+        new DirectCalls(1, tasks::add).write((request, until) -> new CompletableFuture<>());
     RecordRequest click = clicks(1, 1).build();
-    CompletableFuture<RecordResponse> first = writes.start(click, deadline, () -> false);
-    tasks.remove(0).run();
+    writes.start(click, deadline, () -> true).cancel(false);
+
     assertThat(
             Errors.reasonOf(
                 catchThrowable(() -> writes.start(click, deadline, () -> false).join())))
         .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
-
-    assertThat(
-            Errors.reasonOf(
-                catchThrowable(
-                    () -> calls.lookup(request -> response).start(click, deadline, () -> false))))
-        .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
-    response.complete(RecordResponse.getDefaultInstance());
-    assertThat(first).isCompleted();
+    tasks.remove(0).run();
     assertThat(writes.start(click, deadline, () -> false))
         .as("admitted, but not on the caller's thread")
         .isNotDone();
@@ -199,7 +176,7 @@ final class DirectCallsTest {
   void aClosedShardIsUnavailable() {
     var writes =
         new DirectCalls(
-                new InFlightCalls(1),
+                1,
                 task -> {
                   throw new RejectedExecutionException();
                 })
