@@ -4,11 +4,12 @@ import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -18,9 +19,7 @@ import java.util.function.Consumer;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetRankRequest;
 import org.tallyring.proto.v1.QueryRequest;
@@ -57,7 +56,6 @@ final class StubCalls implements AutoCloseable {
   private final NetworkLoop loop = NetworkLoop.start("stubs");
   private final String namespace;
   private final List<ManagedChannel> channels;
-  private volatile int liveNodes;
 
   StubCalls(String namespace, List<String> addresses, Credentials credentials) {
     this.namespace = namespace;
@@ -66,12 +64,6 @@ final class StubCalls implements AutoCloseable {
             .map(address -> NettyChannelBuilder.forTarget(address, credentials.forChannel()))
             .map(channel -> loop.connect(channel).directExecutor().build())
             .toList();
-    liveNodes = channels.size();
-  }
-
-  /** Stops using the last node, as a load balancer would. */
-  void avoidLastNode() {
-    liveNodes = channels.size() - 1;
   }
 
   /** Counts each key once. */
@@ -164,29 +156,24 @@ final class StubCalls implements AutoCloseable {
 
   private <Q, R> void call(
       MethodDescriptor<Q, R> method, Q request, Duration timeout, Consumer<Outcome> ended) {
-    ManagedChannel channel = channels.get(ThreadLocalRandom.current().nextInt(liveNodes));
+    ManagedChannel channel = channels.get(ThreadLocalRandom.current().nextInt(channels.size()));
     CallOptions options =
         CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    ClientCalls.asyncUnaryCall(
-        channel.newCall(method, options),
-        request,
-        new StreamObserver<>() {
+    // A stub would build an exception for each rejection, on the cores of the servers.
+    ClientCall<Q, R> call = channel.newCall(method, options);
+    call.start(
+        new ClientCall.Listener<>() {
           @Override
-          public void onNext(R response) {}
-
-          @Override
-          public void onError(Throwable failure) {
+          public void onClose(Status status, Metadata trailers) {
+            boolean rejected = status.getCode() == Status.Code.RESOURCE_EXHAUSTED;
             ended.accept(
-                Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_OVERLOADED
-                    ? Outcome.REJECTED
-                    : Outcome.FAILED);
+                status.isOk() ? Outcome.USEFUL : rejected ? Outcome.REJECTED : Outcome.FAILED);
           }
-
-          @Override
-          public void onCompleted() {
-            ended.accept(Outcome.USEFUL);
-          }
-        });
+        },
+        new Metadata());
+    call.request(1);
+    call.sendMessage(request);
+    call.halfClose();
   }
 
   @Override
