@@ -169,7 +169,7 @@ public final class CallerFile {
     // A file lock does not exclude the threads of its own process.
     synchronized (CallerFile.class) {
       try {
-        DurableFiles.createDirectories(lock.getParent());
+        DurableFiles.createDirectories(Objects.requireNonNull(lock.getParent()));
         try (var channel =
             FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
           channel.lock();

@@ -14,7 +14,6 @@ import java.util.function.Function;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.node.PeerProbe.Peer;
 import org.tallyring.node.zookeeper.EmptyDirectory;
@@ -71,7 +70,6 @@ public final class Node implements AutoCloseable {
     // During a repair, a rolling restart must not stop the node that has the other replica.
     servers.startAggregator(
         aggregator, () -> ready.isDone() && !stopping && !servers.isRepairing());
-    AdmissionControl.ofProcess().shareCallersWithOtherNodes();
     log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
     PeerProbe probe = servers.closeOnStop(new PeerProbe());
     servers.addCheck(probe::health);

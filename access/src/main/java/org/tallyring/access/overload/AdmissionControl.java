@@ -78,9 +78,6 @@ public final class AdmissionControl {
     scansBehind.set(true);
   }
 
-  /** Does nothing, because every process has the same bound on its queue. */
-  public void shareCallersWithOtherNodes() {}
-
   /** Counts the accepted connections that wait for an event loop. Each will bring a call. */
   public AtomicInteger unreadConnections() {
     return unread;
@@ -110,10 +107,6 @@ public final class AdmissionControl {
       queueOf(call.kind).end(call, left);
     }
     announce();
-  }
-
-  synchronized boolean tryReject(String namespace, CallClass kind) {
-    return queueOf(kind).tryReject(namespace, kind);
   }
 
   /** Whether the process is in an episode of overload. */

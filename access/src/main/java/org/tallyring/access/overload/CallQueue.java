@@ -152,12 +152,6 @@ final class CallQueue {
     return call.state;
   }
 
-  /** Rejects a patient call if {@link #add} would, and returns whether so. */
-  boolean tryReject(String namespace, CallClass kind) {
-    Flow flow = flows.get(new FlowKey(namespace, kind, true));
-    return flow != null && tryReject(flow);
-  }
-
   private boolean tryReject(Flow flow) {
     boolean full = shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow);
     flow.rejectedAt = full ? now : flow.rejectedAt;

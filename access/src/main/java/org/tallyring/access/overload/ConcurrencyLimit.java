@@ -14,7 +14,7 @@ final class ConcurrencyLimit {
   /** An unused limit returns to this, because it says nothing about the next burst. */
   private static final int MAX_UNUSED = 128;
 
-  private static final int MIN_TARGET = 25;
+  private static final int MIN_TARGET = 35;
   private static final int MAX_TARGET = 500;
 
   // The factors per tick.

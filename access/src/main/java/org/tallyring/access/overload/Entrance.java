@@ -35,14 +35,9 @@ import org.tallyring.proto.error.LoadShedding;
  */
 public final class Entrance {
   /** Must be notified when a call has ended. */
-  public interface Exit extends Runnable {
+  public interface Exit {
     /** Ends the call; {@code left} says whether its caller has left before the response. */
     void end(boolean left);
-
-    @Override
-    default void run() {
-      end(/* left= */ false);
-    }
   }
 
   /** Built once, because a rejection must be cheap. Their retry delays are 0.5 to 1.5 s. */
@@ -152,20 +147,6 @@ public final class Entrance {
             });
     decide.accept(control.add(call));
     return left -> control.end(call, left);
-  }
-
-  /**
-   * Rejects a call for which {@link #enter} has no room, before a transport has prepared it.
-   *
-   * @return null if the call must enter
-   */
-  public @Nullable StatusRuntimeException tryReject(String namespace, CallClass kind) {
-    return control.tryReject(namespace, kind) ? rejection(namespace) : null;
-  }
-
-  /** Whether the process is in an episode of overload. */
-  public boolean isShedding() {
-    return control.isShedding();
   }
 
   /**

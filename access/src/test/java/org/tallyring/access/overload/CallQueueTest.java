@@ -276,17 +276,5 @@ final class CallQueueTest {
     assertThat(count(Outcome.SERVED)).isGreaterThan(20L * TICKS_PER_SECOND * CAPACITY * 8 / 10);
   }
 
-  @Test
-  void tryRejectAgreesWithAdd() {
-    for (int i = 0; i < 10 * TICKS_PER_SECOND; i++) {
-      for (int call = 0; call < 3 * CAPACITY; call++) {
-        boolean rejects = queue.tryReject("flood", CallClass.SINGLE);
-        send(1, "flood", CallClass.SINGLE);
-        assertThat(requests.get(requests.size() - 1).outcome == Outcome.REJECTED)
-            .isEqualTo(rejects);
-      }
-      tick();
-    }
-    assertThat(count(Outcome.REJECTED)).isPositive();
-  }
+
 }

@@ -16,6 +16,8 @@ import com.linecorp.armeria.server.grpc.GrpcHealthCheckServiceBuilder;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import com.linecorp.armeria.server.healthcheck.SettableHealthChecker;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
 import java.io.IOException;
@@ -134,6 +136,9 @@ public final class AggregatorServer implements AutoCloseable {
             .blockingTaskExecutor(4)
             .pingInterval(PING_INTERVAL)
             .idleTimeout(IDLE_TIMEOUT)
+            // One read per turn of the event loop. By default a turn reads up to 1 MiB, or 10,000
+            // calls, which all stay on the heap until its end, and delay the admitted ones.
+            .childChannelOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
             .disableServerHeader()
             // By default, Armeria's meters would go to the global registry.
             .meterRegistry(NoopMeterRegistry.get())

@@ -34,6 +34,7 @@ import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.ForwardedCounterService;
 import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.aggregator.grpc.QueryService;
+import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.grpc.TopKService;
 import org.tallyring.aggregator.grpc.TopologyService;
 import org.tallyring.aggregator.query.Queries;
@@ -106,7 +107,8 @@ public final class AggregatorServices implements AutoCloseable {
             AdmissionControl.ofProcess(),
             config.metrics(),
             "aggregator",
-            name -> namespaces.resolve(name, ""));
+            name -> namespaces.resolve(name, ""),
+            RequestTimeouts::current);
     namespaces.start();
     collector.start();
 

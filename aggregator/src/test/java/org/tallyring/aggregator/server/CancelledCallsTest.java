@@ -10,6 +10,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +25,7 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.access.overload.AdmissionControl;
@@ -154,6 +157,31 @@ final class CancelledCallsTest {
     awaitServer();
 
     assertThat(reachableRequests() - before).isLessThan(CALLS / 30);
+  }
+
+  /** Each expired call stays on the heap until two tasks of its event loop have run. */
+  @Test
+  void aBacklogOfExpiredCallsIsReadInSmallParts() {
+    awaitServer();
+    CompletableFuture<Void> resumed = new CompletableFuture<>();
+    CommonPools.workerGroup().forEach(loop -> loop.execute(resumed::join));
+    try {
+      for (int round = 0; round < 30; round++) {
+        expire("write", 100);
+      }
+    } finally {
+      resumed.complete(null);
+    }
+    Future<?> last =
+        HealthGrpc.newFutureStub(running.channel).check(HealthCheckRequest.getDefaultInstance());
+    int mostTasks = 0;
+    while (!last.isDone()) {
+      for (EventExecutor loop : CommonPools.workerGroup()) {
+        mostTasks = Math.max(mostTasks, ((SingleThreadEventExecutor) loop).pendingTasks());
+      }
+    }
+
+    assertThat(mostTasks).isLessThan(5_000);
   }
 
   private void expire(String kind, int millis) {

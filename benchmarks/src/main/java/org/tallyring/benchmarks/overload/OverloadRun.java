@@ -68,7 +68,7 @@ public final class OverloadRun implements Callable<Integer> {
   @Option(names = "--secure", description = "Use TLS and tokens.")
   private boolean secure;
 
-  @Option(names = "--pause", description = "Pause one node for 500 ms in each step.")
+  @Option(names = "--pause", description = "Pause one node for 500 ms in steps below 1.")
   private boolean pause;
 
   @Option(names = "--standalone", description = "Run a standalone instead of three nodes.")
@@ -158,7 +158,7 @@ public final class OverloadRun implements Callable<Integer> {
       throws IOException, InterruptedException {
     double capacity = calls.waitingCallers(load, CALLERS, INTERVAL_SECONDS);
     for (double multiple : times) {
-      if (pause) {
+      if (pause && multiple < 1) {
         String script = "sleep 2; kill -STOP $0; sleep 0.5; kill -CONT $0";
         new ProcessBuilder("sh", "-c", script, String.valueOf(cluster.pids().get("node-3")))
             .start();

@@ -32,6 +32,7 @@ import org.tallyring.access.Role;
 import org.tallyring.access.overload.CallClass;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.aggregator.grpc.ClientDisconnects;
 import org.tallyring.aggregator.grpc.RequestCharges;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
@@ -138,7 +139,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     }
     CompletableFuture<?> ended = context.log().whenComplete();
     CompletableFuture<HttpResponse> response = new CompletableFuture<>();
-    Runnable end =
+    Entrance.Exit exit =
         entrance.enter(
             keyed != null ? keyed : RestAuthorizer.namespace(context, RequiredPermission.ANY_ROLE),
             kind,
@@ -149,7 +150,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
               }
             },
             rejection -> response.complete(reject(context, rejection)));
-    var unused = ended.thenRun(end);
+    var unused = ended.thenRun(() -> exit.end(ClientDisconnects.hasLeft(context)));
     return response.isDone() ? response.join() : HttpResponse.of(response);
   }
 
@@ -275,6 +276,6 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     // The libraries send concurrent quota checks together, and a flood of batches must not stop
     // them.
     boolean awaited = bytes > 0 && bytes <= MAX_AWAITED_BYTES && target.contains("returning=");
-    return CallClass.of(method, awaited ? 0 : bytes);
+    return CallClass.of(method, target, awaited ? 0 : bytes);
   }
 }
