@@ -275,6 +275,4 @@ final class CallQueueTest {
 
     assertThat(count(Outcome.SERVED)).isGreaterThan(20L * TICKS_PER_SECOND * CAPACITY * 8 / 10);
   }
-
-
 }
