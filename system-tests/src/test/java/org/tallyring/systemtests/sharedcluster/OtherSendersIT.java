@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -139,6 +140,22 @@ final class OtherSendersIT {
     assertThat(cluster.api().post(url, event.formatted("+01:00")).status()).isEqualTo(200);
     assertThat(cluster.api().post(url + "&time_zone=UTC", event.formatted("")).status())
         .isEqualTo(200);
+  }
+
+  @Test
+  void aRetryWithoutPartialReportsWhatCountedDespiteAMalformedEvent() {
+    String request =
+        """
+        [{"key":"a","metric":"clicks"},{"key":"b","metric":"clicks","delta":"abc"}]""";
+    UUID id = UUID.randomUUID();
+    cluster.tally().succeed("namespace create senders-retry --metrics clicks");
+    cluster.awaitNamespace("senders-retry");
+    String url = "/v1/namespaces/senders-retry/events";
+    assertThat(cluster.api().post(url + "?partial=true", request, id).status()).isEqualTo(200);
+
+    assertThat(cluster.api().post(url, request, id).body().toString())
+        .contains("\"duplicate\":1")
+        .doesNotContain("\"left_out\":1");
   }
 
   @Test

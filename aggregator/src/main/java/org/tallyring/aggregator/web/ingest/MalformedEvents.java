@@ -52,7 +52,7 @@ final class MalformedEvents {
         if (merged.getFailuresCount() < MAX_MESSAGES) {
           merged.addFailuresBuilder().setRow(row).setReason(reason).setMessage(error.getMessage());
         }
-      } else if (request.getPartial() || isRejected(response, row)) {
+      } else if (request.getPartial() || isDecided(response, row)) {
         merged.addOutcomes(response.getOutcomes(row)).addReasons(response.getReasons(row));
       } else {
         merged.addOutcomes(RowOutcome.ROW_OUTCOME_LEFT_OUT).addReasons(Errors.reasonOf(first));
@@ -60,7 +60,7 @@ final class MalformedEvents {
     }
     response.getFailuresList().stream()
         .filter(failure -> !errors.containsKey(failure.getRow()))
-        .filter(failure -> request.getPartial() || isRejected(response, failure.getRow()))
+        .filter(failure -> request.getPartial() || isDecided(response, failure.getRow()))
         .forEach(merged::addFailures);
     if (!request.getPartial()) {
       merged.setError(first);
@@ -74,8 +74,9 @@ final class MalformedEvents {
         .build();
   }
 
-  private static boolean isRejected(RecordResponse response, int row) {
+  /** A row has counted if an earlier attempt of the request was partial. */
+  private static boolean isDecided(RecordResponse response, int row) {
     return row < response.getOutcomesCount()
-        && response.getOutcomes(row) == RowOutcome.ROW_OUTCOME_REJECTED;
+        && response.getOutcomes(row) != RowOutcome.ROW_OUTCOME_LEFT_OUT;
   }
 }
