@@ -171,13 +171,13 @@ final class CallQueue {
       reservedCalls -= call.reserved ? 1 : 0;
       changeRunning(flow, -call.kind.weight);
       if (timedOut && call.startedAt - call.arrivedAt >= age / 2) {
-        shed(flow);
+        shedIfTypical(flow, call);
       }
       startWaiting();
     } else if (call.state == State.WAITING) {
       dequeue(flow, call);
       if (timedOut) {
-        shed(flow);
+        shedIfTypical(flow, call);
       }
     }
     call.state = State.ENDED;
@@ -201,8 +201,9 @@ final class CallQueue {
         shed.stream().anyMatch(flow -> flow.key.patient()) ? MAX_WAIT_WHILE_SHEDDING : MAX_WAIT;
     for (Flow flow : List.copyOf(turns)) {
       while (!flow.waiting.isEmpty() && isLate(flow.waiting.first(), maxWait)) {
+        Call late = flow.waiting.first();
         rejectOldest(flow);
-        shed(flow);
+        shedIfTypical(flow, late);
       }
     }
     startWaiting();
@@ -243,6 +244,13 @@ final class CallQueue {
   /** The shed flows share a short queue, which only refills the limit when calls end together. */
   private int maxWaiting(Flow flow) {
     return Math.max(1, limit.value() / 8 / shed.size() / flow.key.kind().weight);
+  }
+
+  /** One very short deadline says nothing about the calls that have time to spare. */
+  private void shedIfTypical(Flow flow, Call late) {
+    if (flow.waiting.isEmpty() || late.timeout >= flow.waiting.last().timeout / 4) {
+      shed(flow);
+    }
   }
 
   private void shed(Flow flow) {

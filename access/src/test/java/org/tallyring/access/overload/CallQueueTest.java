@@ -275,4 +275,23 @@ final class CallQueueTest {
 
     assertThat(count(Outcome.SERVED)).isGreaterThan(20L * TICKS_PER_SECOND * CAPACITY * 8 / 10);
   }
+
+  @Test
+  void oneShortDeadlineGetsNoOtherCallRejected() {
+    List<CallQueue.State> decisions = new ArrayList<>();
+    CallQueue burst = new CallQueue(Runnable::run);
+    boolean waits = false;
+    while (!waits) {
+      CallQueue.Call hasty = new CallQueue.Call("shop", CallClass.SINGLE, 20, decisions::add);
+      waits = burst.add(hasty) == CallQueue.State.WAITING;
+    }
+    for (int i = 0; i < 500; i++) {
+      burst.add(new CallQueue.Call("shop", CallClass.SINGLE, 4_000, decisions::add));
+    }
+
+    burst.advance(CallQueue.TICK);
+    burst.tick(/* taskDelay= */ 0, /* yields= */ false, /* unread= */ 0);
+
+    assertThat(decisions).containsOnlyOnce(CallQueue.State.ENDED);
+  }
 }

@@ -140,6 +140,8 @@ public final class AggregatorServer implements AutoCloseable {
             // calls, which all stay on the heap until its end, and delay the admitted ones.
             .childChannelOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
             .disableServerHeader()
+            // Armeria would log rejections with stack traces. The error handlers log the bugs.
+            .unloggedExceptionsReportInterval(Duration.ZERO)
             // By default, Armeria's meters would go to the global registry.
             .meterRegistry(NoopMeterRegistry.get())
             .gracefulShutdownTimeoutMillis(0, 0)
