@@ -20,6 +20,7 @@ import org.tallyring.proto.thread.TimerThread;
 public final class AdmissionControl {
   private static final Duration TICK = Duration.ofMillis(CallQueue.TICK);
 
+  @SuppressWarnings("FutureReturnValueIgnored") // A tick is never cancelled.
   private static final AdmissionControl OF_PROCESS =
       new AdmissionControl(System::nanoTime, new TimerThread("admission-control")::schedule);
 

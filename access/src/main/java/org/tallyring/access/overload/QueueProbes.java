@@ -43,6 +43,7 @@ final class QueueProbes {
   }
 
   /** Returns the longest wait of the earlier probes in milliseconds, and sends the next ones. */
+  @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The loop iterates over a snapshot.
   long sample() {
     long now = millis.getAsLong();
     long longest = 0;

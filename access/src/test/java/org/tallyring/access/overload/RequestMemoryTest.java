@@ -42,7 +42,7 @@ final class RequestMemoryTest {
 
   @Test
   void eachTenantLeavesRoomForAnotherWithinATotal() {
-    long limit = Runtime.getRuntime().maxMemory() / 32 >> 20;
+    long limit = (Runtime.getRuntime().maxMemory() / 32) >> 20;
 
     assertThat(fill(RequestMemory.ANONYMOUS)).isEqualTo(limit / 2);
     receive(RequestMemory.ANONYMOUS, RequestMemory.MAX_TINY_BYTES);

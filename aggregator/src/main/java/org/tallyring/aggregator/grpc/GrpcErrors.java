@@ -26,8 +26,11 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
       GrpcExceptionHandlerFunction.of();
 
   // Built once, because an overload ends thousands of calls per second with them.
+  @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final StatusRuntimeException CANCELLED =
       withReason(Status.CANCELLED.withDescription("the caller cancelled the call").asException());
+
+  @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final StatusRuntimeException TIMED_OUT =
       withReason(Status.DEADLINE_EXCEEDED.withDescription("the request timed out").asException());
 

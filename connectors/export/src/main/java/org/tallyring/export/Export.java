@@ -221,7 +221,7 @@ final class Export {
           scope.startMillis() > WindowLevel.MIN_TIME_MILLIS || expiredEnd == last.endMillis();
       listener.retired(
           firstRetained,
-          done != null && done.metric().equals(last.metric()) && done.level() == last.level()
+          (done != null && done.metric().equals(last.metric()) && done.level() == last.level())
               ? done.endMillis() < expiredEnd
               : requested);
     }

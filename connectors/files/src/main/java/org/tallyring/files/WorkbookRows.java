@@ -74,7 +74,7 @@ final class WorkbookRows implements RowSource {
     if (withColumns.isEmpty() && missing != null) {
       throw missing;
     }
-    return Iterables.getFirst(Iterables.concat(withRows, withColumns), names.get(0));
+    return Iterables.concat(withRows, withColumns, names).iterator().next();
   }
 
   @Override

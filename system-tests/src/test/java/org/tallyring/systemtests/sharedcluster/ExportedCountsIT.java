@@ -231,8 +231,9 @@ final class ExportedCountsIT {
       await().until(() -> ranking("ttl", "--window month --at " + MARCH).isEmpty());
       for (String ttl : List.of("2d", "none")) {
         cluster.tally().succeed("namespace set ttl --key-ttl " + ttl);
-        export("ttl", "--window month -k 5").assertSuccess();
-        cluster.tally().run("export", toDatabase).assertSuccess();
+        // The window was older than the TTL at its first export.
+        assertThat(export("ttl", "--window month").exitCode()).isEqualTo(3);
+        assertThat(cluster.tally().run("export", toDatabase).exitCode()).isEqualTo(3);
       }
 
       assertThat(directory("ttl").resolve("calls/month/2024-03.csv"))
