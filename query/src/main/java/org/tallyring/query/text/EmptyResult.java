@@ -19,9 +19,7 @@ public final class EmptyResult {
 
   /** The filters on label values, if nothing was counted with them. */
   public static Optional<List<Filter>> labelFilters(QueryRequest request, QueryResponse response) {
-    // With an error, the values may be among those that exceeded a cardinality limit.
     if (request.getWhereCount() == 0
-        || response.getLabel().getMaxError() != 0
         || (response.getLabel().getValues()
             ? response.hasTotalCount()
             : !response.hasTotalCount() || response.getTotalCount() != 0)) {
