@@ -133,7 +133,6 @@ final class PowerLossIT {
   }
 
   @Test
-  @Tag(Tier.SOAK)
   void newSeparateServersSurvive() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --shards=1 --bookies=2 --port=" + port);
     cutUnderWrites(
@@ -145,7 +144,6 @@ final class PowerLossIT {
   }
 
   @Test
-  @Tag(Tier.SOAK)
   void aGrownStandaloneSurvives() throws IOException {
     TallyProcess standalone = standalone();
     awaitReady(standalone);
@@ -158,7 +156,6 @@ final class PowerLossIT {
   }
 
   @Test
-  @Tag(Tier.SOAK)
   void aNodeWithAReplacedDiskSurvives() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --port=" + port + " " + NODES);
     TallyProcess lost = node(3);
