@@ -1,5 +1,7 @@
 package org.tallyring.export.archive;
 
+import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.GetStatusRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
@@ -155,6 +157,12 @@ final class ArchiveCrashTest {
         GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> call) {
       var namespace = NamespaceDefinition.newBuilder().setName("shop");
       respond(call, GetNamespaceResponse.newBuilder().setNamespace(namespace).build());
+    }
+
+    @Override
+    public void getStatus(GetStatusRequest request, StreamObserver<GetStatusResponse> call) {
+      int format = Archive.STORAGE_FORMAT_WITH_HASHES;
+      respond(call, GetStatusResponse.newBuilder().setStorageFormat(format).build());
     }
 
     @Override
