@@ -66,6 +66,11 @@ final class RateLimiterRecipesIT {
     boolean failedOpen() {
       return status == 200 && rateLimit.isEmpty();
     }
+
+    /** Failed open, or was denied because the server had just shed a check. */
+    boolean undecided() {
+      return status != 502 && rateLimit.isEmpty();
+    }
   }
 
   /** A running recipe, and its responses by customer. */
@@ -216,7 +221,7 @@ final class RateLimiterRecipesIT {
               .failFast(() -> !app.process.isAlive())
               .until(
                   () -> call(app, prefix + attempt.incrementAndGet()).join(),
-                  reply -> reply.status != 502 && !reply.failedOpen());
+                  reply -> reply.status != 502 && !reply.undecided());
       assertThat(first.status).as(app.command).isEqualTo(200);
       assertThat(first.rateLimit).as(app.command).matches("\"default\";r=9;t=[01]");
       assertThat(first.retryAfter).as(app.command).isEmpty();
@@ -249,6 +254,10 @@ final class RateLimiterRecipesIT {
   }
 
   private static void duringPause(Standalone cluster, Runnable calls) {
+    // No call fails open just after a shed one, and a burst or the backlog of a pause can be shed.
+    await("the end of the overload")
+        .during(Duration.ofSeconds(1))
+        .until(() -> !cluster.api().get("/v1/status").body().toString().contains("OVERLOADED"));
     cluster.process().pause();
     try {
       calls.run();
@@ -263,7 +272,7 @@ final class RateLimiterRecipesIT {
         .containsOnly(new Reply(200, "", ""));
   }
 
-  /** Only a call that failed open may or may not have used its quota. */
+  /** Only an undecided call may or may not have used its quota. */
   private static void assertCounts(App app, Standalone cluster) {
     List<String> keys = app.replies.keySet().stream().map(app::key).toList();
     Map<String, Long> calls = cluster.api().counts("web", "calls", keys);
@@ -273,6 +282,7 @@ final class RateLimiterRecipesIT {
           List<Reply> replies = futures.stream().map(CompletableFuture::join).toList();
           long allowed = replies.stream().filter(Reply::allowed).count();
           long failedOpen = replies.stream().filter(Reply::failedOpen).count();
+          long undecided = replies.stream().filter(Reply::undecided).count();
           long earlier = customer.equals("monthly") ? ALREADY_USED : 0;
           String context = app.command + ": " + customer + ": " + replies;
           assertThat(replies).as(context).map(Reply::status).isSubsetOf(200, 429, 502);
@@ -281,7 +291,7 @@ final class RateLimiterRecipesIT {
               .isEqualTo(allowed + failedOpen);
           assertThat(calls.getOrDefault(app.key(customer), 0L) - earlier)
               .as(context)
-              .isBetween(allowed, allowed + failedOpen);
+              .isBetween(allowed, allowed + undecided);
         });
   }
 }
