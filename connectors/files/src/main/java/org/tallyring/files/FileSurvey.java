@@ -251,15 +251,19 @@ final class FileSurvey implements RowHandler {
     return repeated.contains(sameStart);
   }
 
-  /** Returns the number of a line that another file has too; 0 if they do not seem to overlap. */
-  long overlap(RowSketch other) {
+  /**
+   * Returns the number of a line that another file has too; 0 if they do not seem to overlap.
+   *
+   * @param isInput whether the command has the other file too, as it has the parts of a rotated log
+   */
+  long overlap(RowSketch other, boolean isInput) {
     if (hits.isEmpty()) {
       return 0;
     }
     List<Long> expected =
         other.samples().stream().filter(sample -> singles.spans(sample, 0)).toList();
     // A log can have equal lines on both sides of a rotation, within one second.
-    if (isLog && expected.size() == 1 && !singles.spans(expected.get(0), 1)) {
+    if (isLog && isInput && expected.size() == 1 && !singles.spans(expected.get(0), 1)) {
       return 0;
     }
     List<Hit> found =

@@ -166,7 +166,10 @@ final class SourceCheck {
       begin(input, survey, !repeated.isEmpty());
     } else {
       if (!follows && !survey.hasUntimedRows() && !areIdsRetained(own.name())) {
-        requireNoOverlap(input, "its own earlier lines", survey.overlap(own.name().sketch()));
+        requireNoOverlap(
+            input,
+            "its own earlier lines",
+            survey.overlap(own.name().sketch(), /* isInput= */ true));
       }
       own.reserve(survey.last());
     }
@@ -248,7 +251,7 @@ final class SourceCheck {
     if (isNew && !isDatedApart(other) && survey.hasRowsOf(other.name().sketch())) {
       throw conflict(input.file().name() + " has the rows of " + origin);
     }
-    requireNoOverlap(input, origin, survey.overlap(other.name().sketch()));
+    requireNoOverlap(input, origin, survey.overlap(other.name().sketch(), original != null));
   }
 
   /** Searches for the last rows of the imports that have counted more than they have sketched. */

@@ -1,7 +1,5 @@
 package org.tallyring.export.archive;
 
-import org.tallyring.proto.v1.GetStatusResponse;
-import org.tallyring.proto.v1.GetStatusRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
@@ -31,6 +29,8 @@ import org.tallyring.proto.internal.v1.ArchiveCommit;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
+import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.HoldJournalRequest;
