@@ -52,9 +52,9 @@ final class RestFuzzIT {
       /events?metric=sales&time=t {"key":"a","t":`1767323045.5`}
       /events?metric=sales&time=t&time_format=`dmy` {"key":"a","t":`02.01.2026 03:04`}
       /events?metric=sales&time=t&time_format=`yyyy-MM-dd'T'HH:mm` {"key":"a","t":`2026-01-02T03:04`}
-      /events?metric=sales&time=t&time_format=excel {"key":"a","t":`46000.5`}
+      /events?metric=sales&time=t&time_zone=UTC&time_format=excel {"key":"a","t":`46000.5`}
       /events?metric=sales&time=t&time_format=epoch_s {"key":"a","t":`1767323045`}
-      /events?metric=sales&time=t&time_format=epoch_day {"key":"a","t":`20000`}
+      /events?metric=sales&time=t&time_zone=UTC&time_format=epoch_day {"key":"a","t":`20000`}
       /query {"metric":"sales","last":`1h`,"k":`3`}
       /metrics/sales/top-k?window=`month`&at=`2026-01-02T03`&compare=`year`
       /metrics/sales/total?last=`PT24H`&compare=period
