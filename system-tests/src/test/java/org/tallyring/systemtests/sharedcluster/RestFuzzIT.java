@@ -50,8 +50,8 @@ final class RestFuzzIT {
       /events?metric=sales&changes=debezium&delta=n {"schema":{"fields":[{"field":"after","fields":[{"field":"n","name":"io.debezium.data.VariableScaleDecimal"}]}]},"payload":{"op":"c","after":{"key":"a","n":{"value":`AQ==`,"scale":`2`}}}}
       /events?metric=sales&time=t {"key":"a","t":`Fri, 2 Jan 2026 3:04:05 PM +0100`}
       /events?metric=sales&time=t {"key":"a","t":`1767323045.5`}
-      /events?metric=sales&time=t&time_format=`dmy` {"key":"a","t":`02.01.2026 03:04`}
-      /events?metric=sales&time=t&time_format=`yyyy-MM-dd'T'HH:mm` {"key":"a","t":`2026-01-02T03:04`}
+      /events?metric=sales&time=t&time_zone=UTC&time_format=`dmy` {"key":"a","t":`02.01.2026 03:04`}
+      /events?metric=sales&time=t&time_zone=UTC&time_format=`yyyy-MM-dd'T'HH:mm` {"key":"a","t":`2026-01-02T03:04`}
       /events?metric=sales&time=t&time_zone=UTC&time_format=excel {"key":"a","t":`46000.5`}
       /events?metric=sales&time=t&time_format=epoch_s {"key":"a","t":`1767323045`}
       /events?metric=sales&time=t&time_zone=UTC&time_format=epoch_day {"key":"a","t":`20000`}
