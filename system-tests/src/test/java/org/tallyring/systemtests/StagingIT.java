@@ -133,6 +133,21 @@ final class StagingIT {
   }
 
   @Test
+  void aCopyFindsTheStartOfAReaderThatWasKilledAfterItsFirstRecords() throws Exception {
+    createTopic("young");
+    TallyProcess killed = read(production, "young", "--from end");
+    send("young", "p0", 100);
+    awaitTotal(production, "young", 100);
+    killed.kill9();
+    copy.tally().succeed("restore --namespace young " + backUp("young", "--incremental"));
+
+    read(copy, "young", "");
+    send("young", "p0", 400);
+
+    awaitTotal(copy, "young", 500);
+  }
+
+  @Test
   void aReaderThatStartedBeforeTheRecoverySkipsNothing() throws Exception {
     createTopic("recovered");
     TallyProcess lost = read(production, "recovered", "--from end");

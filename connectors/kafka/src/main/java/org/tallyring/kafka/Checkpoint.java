@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param countsId {@link org.tallyring.client.SourceRecorder#countsId}, or {@link #UNKNOWN}
  * @param topicId null if the commit does not name its topic
  * @param reported an offset that the cluster has reported reaching, at most {@code next}; 0 if
- *     none. Readers of 0.4.0 discard metadata with a new field, so a commit stores it as leading
- *     zeros of {@code from}: n zeros mean less than 2^(n-1) before {@code next}
+ *     none. A commit stores it as leading zeros of {@code from}: n zeros mean less than 2^(n-1)
+ *     before {@code next}
  * @param state that of {@link RecordReading}; mutable, and shared by a partition's checkpoints
  */
 record Checkpoint(

@@ -1,6 +1,7 @@
 package org.tallyring.kafka;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,15 +37,21 @@ record EarlierGroups(TopicAdmin admin, TopicSource source, @Nullable String form
     if (former == null || !source.tryOpen()) {
       return Map.of();
     }
-    List<Map.Entry<TopicPartition, OffsetAndMetadata>> candidates =
+    List<Map<TopicPartition, OffsetAndMetadata>> groups =
         admin.groups(Pattern.compile(Pattern.quote(former) + "(\\.[0-9a-f]{16})?")).stream()
-            .flatMap(group -> admin.commits(group).entrySet().stream())
+            .map(admin::commits)
             .toList();
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
     for (long countsId : Lists.reverse(source.recorder().lineage())) {
-      candidates.stream()
-          .filter(commit -> countsIdOf(commit.getValue()) == countsId)
-          .forEach(commit -> commits.put(commit.getKey(), commit.getValue()));
+      for (Map<TopicPartition, OffsetAndMetadata> group : groups) {
+        var counted = Maps.filterValues(group, commit -> countsIdOf(commit) == countsId);
+        if (!counted.isEmpty()) {
+          // A member that has counted nothing yet has committed only its start.
+          Maps.filterValues(group, commit -> countsIdOf(commit) == Checkpoint.UNKNOWN)
+              .forEach(commits::putIfAbsent);
+          commits.putAll(counted);
+        }
+      }
     }
     return commits;
   }

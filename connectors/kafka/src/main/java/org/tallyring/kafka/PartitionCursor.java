@@ -60,6 +60,10 @@ final class PartitionCursor {
     return read;
   }
 
+  Checkpoint settled() {
+    return settled;
+  }
+
   void advance(long offset, Optional<Integer> leaderEpoch, boolean isRecorded) {
     read = read.at(offset + 1, leaderEpoch);
     highestRead = Math.max(highestRead, offset + 1);

@@ -86,6 +86,7 @@ public final class TopicReader implements AutoCloseable {
   private boolean hasJoined;
   private boolean hasCheckedMembers;
   private boolean mustCheckPositions;
+  private boolean mustCommitCountsId;
   private long committedAt = System.nanoTime();
   private long checkedAt = System.nanoTime();
 
@@ -324,6 +325,7 @@ public final class TopicReader implements AutoCloseable {
         }
         boolean isRecorded = false;
         for (int i = 0; i < increments.size(); i++) {
+          commitNewCountsId();
           String part = cursor.partOf(message.leaderEpoch(), source::parts);
           isRecorded |=
               source.record(
@@ -338,6 +340,19 @@ public final class TopicReader implements AutoCloseable {
     return true;
   }
 
+  /**
+   * A restore finds the group's start through the counts id in its commits. So they must name the
+   * counts before these hold a record.
+   */
+  private void commitNewCountsId() {
+    if (mustCommitCountsId) {
+      consumer.commitSync(
+          Map.copyOf(Maps.transformValues(cursors, cursor -> cursor.settled().toCommit())),
+          CHECK_INTERVAL);
+      mustCommitCountsId = false;
+    }
+  }
+
   /** Returns whether any partition was counted into counts that a snapshot has replaced. */
   private boolean rewindIfReplaced() {
     long countsId = source.recorder().countsId();
@@ -346,6 +361,7 @@ public final class TopicReader implements AutoCloseable {
         && cursors.values().stream().anyMatch(cursor -> cursor.position().countsId() != countsId)) {
       // The counts may come from another cluster, whose group started earlier than this one.
       Map<TopicPartition, OffsetAndMetadata> inherited = earlier.ofLineage();
+      mustCommitCountsId = true;
       for (Map.Entry<TopicPartition, PartitionCursor> each : cursors.entrySet()) {
         OffsetAndMetadata commit = inherited.get(each.getKey());
         replaced |= commit != null && each.getValue().startAtOrBefore(start.read(commit).first());

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 
@@ -40,19 +38,15 @@ final class CheckpointTest {
   }
 
   @Test
-  void commitsALowerBoundOfTheReportedOffsetThatEarlierReadersIgnore() {
-    Pattern released = Pattern.compile("counts=(\\d+) from=(\\d+)(?: topic=(\\S+))?");
+  void commitsALowerBoundOfTheReportedOffset() {
     for (long first : new long[] {0, 70}) {
       Checkpoint checkpoint = new Checkpoint(100, Optional.of(3), first, 5, "id");
       Map.of(100, 100, 99, 99, 98, 97, 90, 85, 2, 1, 0, 0)
           .forEach(
               (reported, bound) -> {
                 OffsetAndMetadata commit = checkpoint.withReported(reported).toCommit();
-                Matcher earlier = released.matcher(commit.metadata());
 
                 assertThat(Checkpoint.of(commit, true)).isEqualTo(checkpoint.withReported(bound));
-                assertThat(earlier.matches()).isTrue();
-                assertThat(Long.parseLong(earlier.group(2))).isEqualTo(first);
               });
     }
   }
