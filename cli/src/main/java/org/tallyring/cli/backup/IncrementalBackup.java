@@ -79,7 +79,7 @@ final class IncrementalBackup {
     manifest =
         BackupManifest.newBuilder()
             .setFormat(BackupRepository.FORMAT)
-            .setStorageFormat(StorageFormat.OF_BACKUPS)
+            .setStorageFormat(StorageFormat.OLDEST_WRITTEN)
             .setClusterId(topology.getClusterId())
             .setStartedAtMillis(started.toEpochMilli());
     List<String> own = repository.idsByCluster(console::note).get(topology.getClusterId());

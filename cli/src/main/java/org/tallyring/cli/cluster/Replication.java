@@ -128,7 +128,7 @@ final class Replication {
     for (int left = tryRemoval(bookie, true); left > 0; left = tryRemoval(bookie, true)) {
       pause(
           POLL_NANOS,
-          "cannot replace %s: the running bookies may lack entries of %d ledgers. Start the bookies that `tally bookies` shows as GONE, and wait until none reports a problem. If a shard is older than 0.8.0, or the bookie is not Tallyring's, add a bookie instead"
+          "cannot replace %s: the running bookies may lack entries of %d ledgers. Start the bookies that `tally bookies` shows as GONE, and wait until none reports a problem. If the bookie is not Tallyring's, add a bookie instead"
               .formatted(bookie, left));
     }
   }

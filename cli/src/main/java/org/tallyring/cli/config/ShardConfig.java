@@ -103,9 +103,6 @@ public record ShardConfig(
 
   private static final Setting<Boolean> STANDBYS = Setting.flag("shard.standbys", true);
 
-  /** Values of earlier releases stay valid, and hold the oldest format that this release writes. */
-  private static final int MIN_HELD_FORMAT = 5;
-
   private static final Setting<Integer> MAX_FORMAT =
       Setting.integer("storage.max-format", 0, 0, StorageFormat.LATEST);
 
@@ -238,9 +235,6 @@ public record ShardConfig(
 
   private static int maxFormat(Configuration settings) {
     int format = settings.get(MAX_FORMAT);
-    if (format != 0 && format < MIN_HELD_FORMAT) {
-      settings.reject(MAX_FORMAT, format, "0 for the newest, or at least " + MIN_HELD_FORMAT);
-    }
     return format == 0 ? StorageFormat.LATEST : format;
   }
 

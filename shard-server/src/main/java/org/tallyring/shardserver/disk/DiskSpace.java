@@ -23,7 +23,7 @@ public record DiskSpace(
 
   public static final String UNKNOWN_DIRECTORY = "its data directory";
 
-  /** The disk of a bookie that publishes no reserve. One of 0.7.0 keeps the largest. */
+  /** The disk of a bookie that publishes no reserve, because it is not Tallyring's. */
   public DiskSpace(long freeBytes, long totalBytes) {
     this(UNKNOWN_DIRECTORY, freeBytes, totalBytes, 0, maxReserve(totalBytes));
   }

@@ -33,7 +33,7 @@ public final class NamespaceEditor {
 
   private static final String DEFAULT_METRIC = "clicks";
 
-  /** Even with the longest names, a shard of 0.4.0 can list these within ZooKeeper's 1 MB. */
+  /** Even with the longest names, a list of these fits into ZooKeeper's limit of 1 MB. */
   private static final int MAX_NAMESPACES = 12_000;
 
   /** ZooKeeper closes the connection of a client that writes 1 MB. */

@@ -152,9 +152,6 @@ public final class RangeSnapshots {
   }
 
   private SnapshotArchive.PartWriter createPart(CutNamespaceRequest request, long epoch) {
-    if (request.getSnapshotName().isEmpty()) {
-      return snapshots.archive().create(request.getRangeId(), epoch);
-    }
     NamedSnapshot claimed =
         NamedSnapshot.newBuilder()
             .setName(request.getSnapshotName())

@@ -103,7 +103,7 @@ abstract class CheckedRanges {
 
   void check() {
     ThresholdRule rule = namespace.getRules(0);
-    if (!ranges[0].reads().has(Feature.LASTING_INCIDENTS)) {
+    if (!Feature.LASTING_INCIDENTS.isIn(ranges[0].history().format())) {
       return;
     }
     RuleCounts counts = new RuleCounts(namespace, rule, now, this::scan);

@@ -114,11 +114,9 @@ public final class EngineHistory {
     return mapped;
   }
 
-  /** The locations of the event id filters, for a snapshot's reference; none before format 6. */
+  /** The locations of the event id filters, for a snapshot's reference. */
   public List<FileRegion> filterRegions() {
-    return !state.history.has(Feature.FILTER_REGIONS)
-        ? List.of()
-        : eventIds().flatMap(EventIds::filterRegions).toList();
+    return eventIds().flatMap(EventIds::filterRegions).toList();
   }
 
   /** See {@link EventIds#runHits}. */

@@ -3,8 +3,8 @@ package org.tallyring.shardserver.history;
 /**
  * The changes to what a range stores, or to what applying an entry does, by the {@link
  * StorageFormat} that introduced them. The engine consults the range's format, so that an old
- * journal replays as it was applied. A shard consults the cluster's format, and only for features
- * that are newer than {@link StorageFormat#OLDEST_WRITTEN}.
+ * journal replays as it was applied. Nothing else needs a feature up to {@link
+ * StorageFormat#OLDEST_WRITTEN}, because every new entry is applied with at least that format.
  */
 public enum Feature {
   /** History files, corrections and decimals. */
@@ -39,8 +39,6 @@ public enum Feature {
   REQUEST_CONTEXTS(6),
   /** A fixed window retains its hits one bucket longer. */
   EXTENDED_HITS(6),
-  /** The reference to a snapshot locates its event id filters. */
-  FILTER_REGIONS(6),
   /** A swap from heavy hitters leaves exact buckets and, to another size, closed ones alone. */
   LAZY_SKETCH_SWAPS(7),
   /** A span rule finds a later span although negative deltas lie next to it. */

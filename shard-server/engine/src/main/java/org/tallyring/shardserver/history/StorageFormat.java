@@ -9,11 +9,8 @@ public final class StorageFormat {
   /** The format of a range that no entry has switched. Only earlier releases wrote it. */
   public static final int INITIAL = 2;
 
-  /** The format of the previous release, and so the oldest that this release writes. */
+  /** The format of the previous release, and so that of a hold and of a backup. */
   public static final int OLDEST_WRITTEN = 9;
-
-  /** The oldest format whose release can restore a backup of this one. */
-  public static final int OF_BACKUPS = 6;
 
   /** The newest format that this release reads. */
   public static final int LATEST = 10;

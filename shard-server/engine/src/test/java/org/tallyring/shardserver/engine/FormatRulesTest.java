@@ -22,7 +22,7 @@ import org.tallyring.topology.window.WindowLevel;
 
 /**
  * The apply rules that storage format 4 corrects. Format 3 must keep its incorrect results, because
- * shards of two releases replay the same journal during an upgrade.
+ * an old journal must replay as it was applied.
  */
 class FormatRulesTest {
 

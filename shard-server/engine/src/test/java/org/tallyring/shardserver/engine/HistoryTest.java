@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -468,6 +469,35 @@ class HistoryTest {
       assertEqualSums(
           target, counted, Interval.window(WindowLevel.HOUR, NOON - HOUR), "k2-" + part);
     }
+  }
+
+  /** Earlier releases journaled the label sets of format 2 without converting them. */
+  @Test
+  void replaysARestoreWhosePiecesReferToLabelSets() throws IOException {
+    Random random = new Random(1);
+    JournalEntry defined = Rows.defined(definition(1));
+    List<Row> rows =
+        IntStream.rangeClosed(1, 300).mapToObj(i -> row(random, "sales", NOON, i)).toList();
+    FlushingEngine source = new FlushingEngine(0);
+    source.apply(defined);
+    source.apply(Rows.entry(NOON, rows));
+    List<SnapshotPiece> pieces = new ArrayList<>();
+    for (byte[] chunk :
+        Objects.requireNonNull(source.engine.snapshots().captureNamespace(UID, 4096)).write()) {
+      for (ByteArrayInputStream in = new ByteArrayInputStream(chunk); in.available() > 0; ) {
+        pieces.add(SnapshotPiece.parseDelimitedFrom(in));
+      }
+    }
+    assertThat(pieces).anyMatch(SnapshotPiece::hasLabelSets);
+
+    FlushingEngine target = new FlushingEngine(1);
+    for (int i = 0; i < pieces.size(); i++) {
+      target.apply(FlushingEngine.withHistory(restored(defined, i + 1, pieces.get(i))));
+      target.restart();
+    }
+    target.apply(defined);
+
+    assertEqualSums(target, rows, ALL, "k1");
   }
 
   static JournalEntry restored(JournalEntry defined, long sequence, SnapshotPiece piece) {

@@ -216,7 +216,7 @@ public final class RangeHandle implements EventSource {
           }
           if ((control.hasNamespaceRestored() || control.hasKeysDeleted())
               && term.holdsBulkWorkBack(open)) {
-            // Earlier releases retry a piece only after UNAVAILABLE.
+            // A shard that restores retries a piece only after UNAVAILABLE.
             throw Errors.retryable(
                 Code.UNAVAILABLE,
                 ErrorReason.ERROR_REASON_OVERLOADED,

@@ -105,7 +105,7 @@ final class ReplicaCopier implements AutoCloseable {
     }
   }
 
-  /** A bookie of 0.7.0 would accept copies until its disk is full. */
+  /** A bookie that is not Tallyring's would accept copies until its disk is full. */
   private boolean hasRoom(BookieId target) {
     return DiskQueries.query(client, target)
         .join()

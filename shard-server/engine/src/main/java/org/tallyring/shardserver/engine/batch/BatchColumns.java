@@ -282,7 +282,7 @@ public final class BatchColumns {
     return fromValues.get(row) && quotaIndexes.get(row, 0) == 0;
   }
 
-  /** Whether a row's number came in the column that older shards reject. */
+  /** Whether a row's number came in the column {@code values}. */
   boolean isFromValues(int row) {
     return fromValues.get(row);
   }

@@ -27,7 +27,7 @@ public interface Summary extends SlotCounts {
   /** A summary with the same parameters and error, and no cells. */
   Summary emptied();
 
-  /** As {@link #emptied}, for writing cells in the shortest form of storage format 5. */
+  /** As {@link #emptied}, for writing cells in their shortest form. */
   default Summary compactCodec() {
     return emptied();
   }

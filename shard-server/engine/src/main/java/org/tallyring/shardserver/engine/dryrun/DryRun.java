@@ -155,12 +155,7 @@ public final class DryRun {
    * @param namespace the definition under which the batch will be applied
    */
   public int[] rowsOfNewKeys(NamespaceDefinition namespace, BatchColumns columns) {
-    return NewKeys.rows(
-        state.namespaces.get(namespace.getUid()),
-        namespace,
-        columns,
-        false,
-        state.history.isEnabled());
+    return NewKeys.rows(state.namespaces.get(namespace.getUid()), namespace, columns, false);
   }
 
   /** The mean length of a batch's keys, or of a sample of the namespace's if that is higher. */
@@ -180,12 +175,7 @@ public final class DryRun {
 
   /** Like {@link #rowsOfNewKeys}, but also returns the rows that would add a label set. */
   public int[] rowsOfNewCounters(NamespaceDefinition namespace, BatchColumns columns) {
-    return NewKeys.rows(
-        state.namespaces.get(namespace.getUid()),
-        namespace,
-        columns,
-        true,
-        state.history.isEnabled());
+    return NewKeys.rows(state.namespaces.get(namespace.getUid()), namespace, columns, true);
   }
 
   /** Whether the rows of {@link #rowsOfNewCounters} only take the place of deleted keys. */

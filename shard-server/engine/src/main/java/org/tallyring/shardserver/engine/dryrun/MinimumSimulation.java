@@ -173,7 +173,7 @@ public final class MinimumSimulation {
     if (namespace != null) {
       namespace.sources().stored().forEach(copy::restore);
     }
-    return new PositionColumn(columns, copy, state.history.isEnabled());
+    return new PositionColumn(columns, copy, /* perMetric= */ true);
   }
 
   private RowViolation violation(int row, Counter counter, long count) {

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
-import org.tallyring.shardserver.engine.batch.EventIdColumn;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.Strategy;
@@ -19,21 +18,18 @@ final class NewKeys {
 
   /**
    * Returns the rows in ascending order. Heavy-hitter metrics have a fixed capacity, so their rows
-   * are omitted, unless event ids need key slots.
+   * are omitted.
    *
    * @param counts the namespace's state, or null if it has none
    * @param definition the definition under which the batch will be applied
    * @param withLabels whether to include known keys with new label sets
-   * @param keylessIds whether an event id can be stored without its key
    */
   static int[] rows(
       @Nullable NamespaceCounts counts,
       NamespaceDefinition definition,
       BatchColumns columns,
-      boolean withLabels,
-      boolean keylessIds) {
-    Set<String> bounded =
-        EventIdColumn.isIn(columns) && !keylessIds ? Set.of() : heavyHitters(definition);
+      boolean withLabels) {
+    Set<String> bounded = heavyHitters(definition);
     IntStream.Builder rows = IntStream.builder();
     for (int row = 0; row < columns.rows(); row++) {
       boolean known =

@@ -307,18 +307,6 @@ public final class LabelSets {
   }
 
   /**
-   * Whether a set is new and within the limits.
-   *
-   * @param keySlot the slot of an existing key
-   * @param values the encoded values
-   */
-  public boolean wouldAdd(int keySlot, byte[] values) {
-    int combination = combinationOf(values);
-    return (combination == KeyTable.NO_SLOT || index.find(keySlot, combination) == KeyTable.NO_SLOT)
-        && hasRoomFor(keySlot, values);
-  }
-
-  /**
    * Adds an encoded set from a snapshot, ignoring the limits.
    *
    * @throws IllegalArgumentException if it is a duplicate, or its key is unknown

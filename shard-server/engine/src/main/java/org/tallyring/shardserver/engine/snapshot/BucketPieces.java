@@ -63,8 +63,8 @@ final class BucketPieces {
             .build();
     this.head = bucket.frozenHead(sets);
     Summary summary = bucket.summary();
-    boolean compact = flush != null && flush.writesCompactSketches();
-    this.codec = summary == null ? null : compact ? summary.compactCodec() : summary.emptied();
+    this.codec =
+        summary == null ? null : flush != null ? summary.compactCodec() : summary.emptied();
     this.layers = flush == null ? bucket.exact().layers() : flush.add(bucket);
     this.labelled = sets != null;
     this.valued =

@@ -63,11 +63,7 @@ public final class CapturedSnapshot {
     ChunkWriter chunks = new ChunkWriter(maxChunkBytes, consumer);
     // A writer is dropped once it has run: its namespace may have been evicted since the capture.
     for (var writer = parts.writers.poll(); writer != null; writer = parts.writers.poll()) {
-      if (writer instanceof PackedPieces packed) {
-        packed.copyTo(chunks);
-      } else {
-        writer.accept(chunks::write);
-      }
+      writer.accept(chunks::write);
     }
     chunks.end();
   }

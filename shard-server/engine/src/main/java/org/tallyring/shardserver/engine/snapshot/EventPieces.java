@@ -62,24 +62,14 @@ final class EventPieces {
       long uid = held.uid();
       long sealedUntil = held.sealing().untilMillis();
       steps.add(pieces -> pieces.addSealing(uid, sealedUntil));
-      NamespaceCounts namespace = held.counts();
-      // Format 5 evicts no namespace with threshold state.
-      if (namespace != null && !state.history.has(Feature.BLOBS)) {
-        captureFired(namespace, steps);
-      }
     }
     return writer(steps, maxContentBytes);
   }
 
-  /** Captures a namespace's threshold state, which follows its counts from storage format 6 on. */
+  /** Captures a namespace's threshold state, which follows its counts. */
   static Consumer<Consumer<SnapshotEvents>> cutFired(
       NamespaceCounts namespace, int maxContentBytes) {
     List<Consumer<EventPieces>> steps = new ArrayList<>();
-    captureFired(namespace, steps);
-    return writer(steps, maxContentBytes);
-  }
-
-  private static void captureFired(NamespaceCounts namespace, List<Consumer<EventPieces>> steps) {
     long uid = namespace.uid();
     namespace
         .thresholds()
@@ -103,6 +93,7 @@ final class EventPieces {
               steps.add(
                   pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
             });
+    return writer(steps, maxContentBytes);
   }
 
   private static Consumer<Consumer<SnapshotEvents>> writer(

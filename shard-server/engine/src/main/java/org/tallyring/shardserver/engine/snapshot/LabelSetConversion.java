@@ -12,8 +12,8 @@ import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.label.SnapshotChecks;
 
 /**
- * Converts the counts by label of one part of a named snapshot from storage format 2 to format 3. A
- * snapshot has parts of both formats if some ranges had no write since the upgrade.
+ * Converts the counts by label of one part of a named snapshot from the label sets of storage
+ * format 2 to cells.
  */
 final class LabelSetConversion {
 
@@ -29,9 +29,9 @@ final class LabelSetConversion {
     keys.slotOfAdded(bytes, start, length);
   }
 
-  void addSets(SnapshotLabelSets piece) {
-    LabelSetStore store = sets.computeIfAbsent(piece.getMetricIndex(), none -> new LabelSetStore());
-    int size = sizes.getOrDefault(piece.getMetricIndex(), 0);
+  void addSets(SnapshotLabelSets piece, int metric) {
+    LabelSetStore store = sets.computeIfAbsent(metric, none -> new LabelSetStore());
+    int size = sizes.getOrDefault(metric, 0);
     byte[] bytes = piece.getSets().toByteArray();
     int start = 0;
     for (int length : piece.getSetLengthsList()) {
@@ -45,12 +45,14 @@ final class LabelSetConversion {
           KeyTable.NO_SLOT);
       start += length;
     }
-    sizes.put(piece.getMetricIndex(), size);
+    sizes.put(metric, size);
   }
 
-  void convert(SnapshotBucket piece, Consumer<SnapshotLabelledCells> cells) {
-    LabelSetStore store = sets.computeIfAbsent(piece.getMetricIndex(), none -> new LabelSetStore());
-    int size = sizes.getOrDefault(piece.getMetricIndex(), 0);
+  void convert(SnapshotBucket piece, int metric, Consumer<SnapshotLabelledCells> cells) {
+    SnapshotChecks.require(
+        piece.getCountsCount() == piece.getSlotsCount(), "the snapshot's counts are incomplete");
+    LabelSetStore store = sets.computeIfAbsent(metric, none -> new LabelSetStore());
+    int size = sizes.getOrDefault(metric, 0);
     LabelledCellsWriter writer =
         new LabelledCellsWriter(
             piece,

@@ -86,10 +86,6 @@ final class NamespaceFlush {
     return 0;
   }
 
-  boolean writesCompactSketches() {
-    return namespace.history().has(Feature.STORED_SKETCHES);
-  }
-
   /** Adds a bucket, and returns its layers. */
   List<Layer> add(BucketCounts bucket) {
     if (flushes) {

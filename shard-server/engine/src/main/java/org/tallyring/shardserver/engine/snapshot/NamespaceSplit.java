@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotKeys;
+import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
@@ -41,7 +42,6 @@ public final class NamespaceSplit {
   private final RangeTable table;
   private final KeyHash hash;
   private final Sink sink;
-  private final LabelSplit labels;
 
   /** The number of keys assigned to each range so far. */
   private final int[] keyCounts;
@@ -57,6 +57,10 @@ public final class NamespaceSplit {
   private int home;
   private int[] metricIndexes = {};
   private SlotTargets targets = new SlotTargets();
+  private LabelSetConversion labelSets = new LabelSetConversion();
+
+  /** Without labels, the conversion need not hold the keys. */
+  private boolean hasLabels;
 
   private record Bucket(int metric, int window, long startMillis) {}
 
@@ -74,7 +78,6 @@ public final class NamespaceSplit {
     this.table = table;
     this.hash = new KeyHash(namespace);
     this.sink = sink;
-    this.labels = new LabelSplit(table, hash, sink);
     this.keyCounts = new int[table.rangeCount()];
   }
 
@@ -100,7 +103,7 @@ public final class NamespaceSplit {
     home = part % table.rangeCount();
     targets = new SlotTargets();
     lastBucket = null;
-    labels.begin(targets);
+    labelSets = new LabelSetConversion();
   }
 
   /**
@@ -132,23 +135,30 @@ public final class NamespaceSplit {
         new StrategySplit(targets, home, table, hash, sink).add(piece.getStrategy(), metric, first);
       }
       case LABEL_SETS ->
-          labels.addSets(piece.getLabelSets(), metricIndex(piece.getLabelSets().getMetricIndex()));
+          labelSets.addSets(
+              piece.getLabelSets(), metricIndex(piece.getLabelSets().getMetricIndex()));
       case LABELLED_BUCKET ->
-          labels.addBucket(
-              piece.getLabelledBucket(), metricIndex(piece.getLabelledBucket().getMetricIndex()));
-      case LABELLED_CELLS ->
-          labels.addCells(
-              piece.getLabelledCells(), metricIndex(piece.getLabelledCells().getMetricIndex()));
+          labelSets.convert(
+              piece.getLabelledBucket(),
+              metricIndex(piece.getLabelledBucket().getMetricIndex()),
+              this::addCells);
+      case LABELLED_CELLS -> addCells(piece.getLabelledCells());
       default ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }
   }
 
+  private void addCells(SnapshotLabelledCells piece) {
+    new LabelSplit(targets, sink).add(piece, metricIndex(piece.getMetricIndex()));
+  }
+
   private void addHead(SnapshotNamespace head) {
     NamespaceMerge.checkColumns(head);
     begun = true;
     partName = head.getName();
+    hasLabels =
+        head.getDefinition().getMetricsList().stream().anyMatch(each -> each.getLabelsCount() > 0);
     metrics.addAll(head.getMetricsList());
     List<String> ordered = List.copyOf(metrics);
     metricIndexes = head.getMetricsList().stream().mapToInt(ordered::indexOf).toArray();
@@ -191,7 +201,9 @@ public final class NamespaceSplit {
     for (int i = 0; i < piece.getKeyLengthsCount(); i++) {
       int length = piece.getKeyLengths(i);
       require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are truncated");
-      labels.addKey(bytes, start, length);
+      if (hasLabels) {
+        labelSets.addKey(bytes, start, length);
+      }
       if (length == 0) {
         targets.addFree();
         continue;

@@ -18,28 +18,19 @@ final class PackedPieces implements Consumer<Consumer<SnapshotPiece>> {
 
   @Override
   public void accept(Consumer<SnapshotPiece> pieces) {
-    SnapshotPieces.read(packed, writeHeader(pieces), Integer.MAX_VALUE, pieces);
-  }
-
-  /** Parses only the header, unless a chunk ends among the other pieces. */
-  void copyTo(ChunkWriter chunks) {
-    int rest = writeHeader(chunks::write);
-    if (!chunks.tryCopy(packed, rest, packed.length)) {
-      SnapshotPieces.read(packed, rest, Integer.MAX_VALUE, chunks::write);
-    }
-  }
-
-  private int writeHeader(Consumer<SnapshotPiece> pieces) {
-    return SnapshotPieces.read(
-        packed,
-        0,
-        1,
-        header ->
-            pieces.accept(
-                definition == null
-                    ? header
-                    : header.toBuilder()
-                        .setNamespace(header.getNamespace().toBuilder().setDefinition(definition))
-                        .build()));
+    int rest =
+        SnapshotPieces.read(
+            packed,
+            0,
+            1,
+            header ->
+                pieces.accept(
+                    definition == null
+                        ? header
+                        : header.toBuilder()
+                            .setNamespace(
+                                header.getNamespace().toBuilder().setDefinition(definition))
+                            .build()));
+    SnapshotPieces.read(packed, rest, Integer.MAX_VALUE, pieces);
   }
 }

@@ -12,7 +12,6 @@ import org.tallyring.shardserver.engine.deduplication.RetainedResults;
 import org.tallyring.shardserver.engine.deduplication.Session;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.range.EngineState;
-import org.tallyring.shardserver.history.Feature;
 
 /** Writes and reads the snapshot pieces of sessions and their retained results. */
 final class SessionPieces {
@@ -27,7 +26,6 @@ final class SessionPieces {
   private static final int MAX_INLINE_BYTES = 2048;
 
   private final SessionTable sessions;
-  private final boolean compact;
   private final long journalTimeMillis;
   private final int maxContentBytes;
   private final ByteString.Output ids = ByteString.newOutput();
@@ -38,7 +36,6 @@ final class SessionPieces {
   /** Freezes the sessions, so that another thread can write them. */
   SessionPieces(EngineState state, int maxContentBytes) {
     this.sessions = state.sessions.frozen();
-    this.compact = state.history.has(Feature.NAMESPACE_SESSIONS);
     this.journalTimeMillis = state.time.millis();
     this.maxContentBytes = maxContentBytes;
   }
@@ -57,36 +54,28 @@ final class SessionPieces {
         });
   }
 
-  private boolean isInline(Session session) {
-    return compact && session.results().size() <= MAX_INLINE_BYTES;
+  private static boolean isInline(Session session) {
+    return session.results().size() <= MAX_INLINE_BYTES;
   }
 
   private void add(Session session, Consumer<SnapshotPiece> pieces) {
     ByteString results = isInline(session) ? session.results() : ByteString.EMPTY;
-    int needed = SESSION_BYTES + (compact ? RESULTS_HEADER_BYTES + results.size() : 0);
+    int needed = SESSION_BYTES + RESULTS_HEADER_BYTES + results.size();
     if (contentBytes + needed > maxContentBytes) {
       endPiece(pieces);
     }
     contentBytes += needed;
     ids.write(session.id().toByteArray(), 0, ID_BYTES);
-    piece.addSequences(session.sequence()).addRequestFingerprints(session.fingerprint());
-    if (compact) {
-      piece
-          .addAppliedAtMillis(journalTimeMillis - session.appliedAtMillis())
-          .addRequestNamespaceUids(session.namespaceUid() ^ previousUid)
-          .addPackedResults(results);
-      previousUid = session.namespaceUid();
-    } else {
-      piece
-          .addAppliedAtMillis(session.appliedAtMillis())
-          .addRequestNamespaceUids(session.namespaceUid());
-    }
+    piece
+        .addSequences(session.sequence())
+        .addRequestFingerprints(session.fingerprint())
+        .addAppliedAtMillis(journalTimeMillis - session.appliedAtMillis())
+        .addRequestNamespaceUids(session.namespaceUid() ^ previousUid)
+        .addPackedResults(results);
+    previousUid = session.namespaceUid();
   }
 
   private void endPiece(Consumer<SnapshotPiece> pieces) {
-    if (!compact && piece.getRequestFingerprintsList().stream().allMatch(each -> each == 0)) {
-      piece.clearRequestNamespaceUids().clearRequestFingerprints();
-    }
     pieces.accept(
         SnapshotPiece.newBuilder().setSessions(piece.setSessionIds(ids.toByteString())).build());
     piece.clear();
@@ -107,6 +96,7 @@ final class SessionPieces {
 
   static void read(EngineState state, SnapshotSessions piece) {
     int count = piece.getSequencesCount();
+    // Before storage format 5, times and uids were absolute, and all results had their own pieces.
     boolean compact = piece.getPackedResultsCount() > 0;
     int requests = piece.getRequestFingerprintsCount() == 0 ? 0 : count;
     requireEqual("sessionIds", piece.getSessionIds().size(), (long) count * ID_BYTES);

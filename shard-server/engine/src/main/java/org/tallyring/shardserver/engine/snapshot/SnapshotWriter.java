@@ -34,7 +34,6 @@ import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
-import org.tallyring.shardserver.engine.range.DirectoryEntry;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.state.EvictionCost;
@@ -130,7 +129,8 @@ public final class SnapshotWriter {
       CapturedSnapshot.Parts parts,
       RangeCheckpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    writer.writeHead(state, Math.min(state.history.format(), StorageFormat.OF_BACKUPS), Set.of());
+    writer.writeHead(
+        state, Math.min(state.history.format(), StorageFormat.OLDEST_WRITTEN), Set.of());
     writer.writeHeld(state, held, maxChunkBytes);
     return new CapturedSnapshot(parts, maxChunkBytes);
   }
@@ -184,13 +184,8 @@ public final class SnapshotWriter {
         && checkpoint.addToDirectory(held, maxContentBytes)) {
       return;
     }
-    DirectoryEntry entry = held.entry();
     NamespaceCounts counts = held.counts();
-    if (checkpoint != null
-        && entry != null
-        && maxChunkBytes >= Math.min(entry.record().length(), MAX_PIECE_BYTES)) {
-      parts.later(new PackedPieces(entry.record().readAll(), entry.definition()));
-    } else if (counts != null
+    if (counts != null
         && (checkpoint != null
             || counts.files().pages().isEmpty()
             || counts.size().bytes() > EvictionCost.MAX_BYTES)) {
@@ -283,9 +278,7 @@ public final class SnapshotWriter {
       }
       writePages(i, false, flush == null ? null : namespace.metrics().get(i).buckets().pages());
     }
-    if (wholeRange
-        && namespace.history().has(Feature.BLOBS)
-        && namespace.definition().getRulesCount() > 0) {
+    if (wholeRange && namespace.definition().getRulesCount() > 0) {
       writeEvents(EventPieces.cutFired(namespace, maxContentBytes));
     }
   }

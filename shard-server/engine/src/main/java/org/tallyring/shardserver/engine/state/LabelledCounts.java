@@ -369,9 +369,6 @@ public final class LabelledCounts {
   /** Whether a row of an existing key would allocate memory that a flush does not free. */
   public boolean wouldAddSet(int keySlot, BatchColumns columns, int row) {
     byte[] rowValues = valuesOf(columns, columns.labels(row));
-    if (!history.isEnabled()) {
-      return sets.wouldAdd(keySlot, rowValues);
-    }
     // A flush frees the sets of exact counts, but neither combinations nor all-time sketches.
     int combination = sets.combinationOf(rowValues);
     return combination == KeyTable.NO_SLOT

@@ -225,8 +225,8 @@ class LabelledCountsTest {
   }
 
   @Test
-  void setOverTheLimitsIsNotANewCounterInFormat2() {
-    RangeEngine engine = new RangeEngine(3, HistoryFiles.NONE, StorageFormat.INITIAL);
+  void aNewCombinationIsANewCounter() {
+    RangeEngine engine = new RangeEngine(3);
     NamespaceDefinition definition = definition(1, 60_000).build();
     engine.apply(Batches.definition(definition.toBuilder()));
     engine.apply(Batches.batch().row("a", 1).labels("country", "DE").entry());
@@ -242,10 +242,6 @@ class LabelledCountsTest {
 
     assertThat(engine.dryRun().rowsOfNewCounters(definition, columns)).containsExactly(1, 2);
     assertThat(engine.dryRun().rowsOfNewKeys(definition, columns)).containsExactly(2);
-    for (int i = 0; i < LabelValues.MAX_VALUES; i++) {
-      engine.apply(Batches.batch().row("a", 1).labels("country", "x" + i).entry());
-    }
-    assertThat(engine.dryRun().rowsOfNewCounters(definition, columns)).containsExactly(2);
   }
 
   @Test
