@@ -35,6 +35,7 @@ import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.engine.event.Downtime;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
@@ -233,6 +234,9 @@ public final class RuleMonitor implements AutoCloseable {
     try {
       RuleCounts counts = new RuleCounts(namespace, rule, latestCheckMillis, scanner);
       for (RangeHandle range : owned) {
+        if (!hasLastingIncidents(range, namespace)) {
+          continue;
+        }
         Job job = new Job(namespace.getUid(), rule, range);
         RuleCheck check =
             Objects.requireNonNullElseGet(
@@ -256,6 +260,25 @@ public final class RuleMonitor implements AutoCloseable {
     }
   }
 
+  /** Whether a range is served here, in at least storage format 7. */
+  private static boolean hasLastingIncidents(RangeHandle range, NamespaceDefinition namespace) {
+    Boolean has = range.readAlerts(reads -> reads.has(Feature.LASTING_INCIDENTS)).join();
+    // An idle range follows the cluster's format only with its next entry.
+    return Boolean.TRUE.equals(
+        Boolean.FALSE.equals(has)
+            ? range
+                .append(
+                    definition(namespace).build(),
+                    engine -> engine.reads().has(Feature.LASTING_INCIDENTS))
+                .join()
+            : has);
+  }
+
+  private static JournalEntry.Builder definition(NamespaceDefinition namespace) {
+    return JournalEntry.newBuilder()
+        .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace));
+  }
+
   /** Returns false if the range is not served here, or a drop cannot be told from an outage. */
   private boolean run(
       RuleCheck check, NamespaceDefinition namespace, RuleCounts counts, RangeHandle range) {
@@ -277,8 +300,7 @@ public final class RuleMonitor implements AutoCloseable {
     if (Rules.isScheduled(rule) && !state.getProgress().hasStartedMillis()) {
       outcome.getProgressBuilder().setStartedMillis(counts.windows().nowMillis());
       // The range may have no key of the namespace.
-      NamespaceDefined.Builder defined = NamespaceDefined.newBuilder().setDefinition(namespace);
-      if (!append(range, JournalEntry.newBuilder().setNamespaceDefined(defined))) {
+      if (!append(range, definition(namespace))) {
         return false;
       }
     }

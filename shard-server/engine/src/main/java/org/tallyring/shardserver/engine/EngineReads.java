@@ -37,6 +37,7 @@ import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.time.JournalTime;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
@@ -337,5 +338,10 @@ public final class EngineReads {
   /** The state of periodically checked rules. Callers must only read it. */
   public RuleStates rules() {
     return state.events.rules();
+  }
+
+  /** Whether the range's storage format has a feature. */
+  public boolean has(Feature feature) {
+    return state.history.has(feature);
   }
 }
