@@ -68,6 +68,8 @@ final class InvalidLinesIT {
             .replay(
                 file,
                 "bad-csv",
+                "--encoding",
+                "UTF-8",
                 "--format",
                 "csv",
                 "--key",
