@@ -2,25 +2,21 @@ package org.tallyring.connection;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.io.BufferedInputStream;
-import java.io.EOFException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.ByteBuffer;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
 import java.time.Duration;
-import java.util.Locale;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.credential.Credentials;
 
 /**
- * A minimal gRPC-Web client for an aggregator. The protocol is HTTP/1.1 with the status in a
- * trailing frame, so it needs only a socket. Accepts only complete, successful responses, and must
- * not be reused after a failure. Not thread-safe.
+ * Calls an aggregator over gRPC-Web, which is HTTP/1.1 with the status in a trailing frame. Accepts
+ * only complete, successful responses. Not thread-safe.
  */
 final class GrpcWebConnection implements AutoCloseable {
 
@@ -32,14 +28,15 @@ final class GrpcWebConnection implements AutoCloseable {
   private static final byte MESSAGE = 0;
   private static final byte STATUS = (byte) 0x80;
 
-  private static final int MAX_HEADER_BYTES = 16 << 10;
-
   private final HostPort server;
-  private final Duration timeout;
+  private final int timeoutMillis;
   private final Credentials credentials;
   private final int maxResponseBytes;
-  private @Nullable Socket socket;
-  private @Nullable InputStream in;
+
+  /** The JDK reuses a socket only with the same factory. */
+  private @Nullable SSLSocketFactory tlsSockets;
+
+  private @Nullable HttpURLConnection latest;
 
   /**
    * Creates a connection, which is opened by the first call.
@@ -49,7 +46,7 @@ final class GrpcWebConnection implements AutoCloseable {
   GrpcWebConnection(
       HostPort server, Duration timeout, Credentials credentials, int maxResponseBytes) {
     this.server = server;
-    this.timeout = timeout;
+    this.timeoutMillis = Math.toIntExact(Math.max(1, timeout.toMillis()));
     this.credentials = credentials;
     this.maxResponseBytes = maxResponseBytes;
   }
@@ -61,134 +58,59 @@ final class GrpcWebConnection implements AutoCloseable {
    * @throws IOException on a timeout, an error status or a malformed response
    */
   byte[] call(String method, byte[] payload) throws IOException {
-    if (socket == null) {
-      // Assigned before connecting, so that close() releases it if connecting fails.
-      socket = new Socket();
-      socket = connect(socket);
-      in = new BufferedInputStream(socket.getInputStream());
+    HttpURLConnection http = open(method);
+    latest = http;
+    http.setFixedLengthStreamingMode(PREFIX_BYTES + payload.length);
+    try (DataOutputStream out = new DataOutputStream(http.getOutputStream())) {
+      out.writeByte(MESSAGE);
+      out.writeInt(payload.length);
+      out.write(payload);
     }
-    if (in == null) {
-      throw new EOFException("closed");
-    }
-    socket.getOutputStream().write(request(method, payload));
-    return message(body(in));
-  }
-
-  private Socket connect(Socket plain) throws IOException {
-    int timeoutMillis = Math.toIntExact(Math.max(1, timeout.toMillis()));
-    plain.connect(new InetSocketAddress(server.host(), server.port()), timeoutMillis);
-    plain.setSoTimeout(timeoutMillis);
-    plain.setTcpNoDelay(true);
-    SSLContext tls = credentials.context().orElse(null);
-    if (tls == null) {
-      return plain;
-    }
-    SSLSocket tlsSocket =
-        (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
-    SSLParameters parameters = tlsSocket.getSSLParameters();
-    // Verifies the host name. Otherwise any certificate of the CA would be accepted.
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
-    tlsSocket.setSSLParameters(parameters);
-    return tlsSocket;
-  }
-
-  private byte[] request(String method, byte[] payload) {
-    String token =
-        credentials.token().map(text -> "authorization: Bearer " + text + "\r\n").orElse("");
-    byte[] header =
-        ("POST /"
-                + method
-                + " HTTP/1.1\r\n"
-                + "host: "
-                + server
-                + "\r\n"
-                + token
-                + "content-type: "
-                + CONTENT_TYPE
-                + "\r\n"
-                + "content-length: "
-                + (PREFIX_BYTES + payload.length)
-                + "\r\n\r\n")
-            .getBytes(ISO_8859_1);
-    return ByteBuffer.allocate(header.length + PREFIX_BYTES + payload.length)
-        .put(header)
-        .put(MESSAGE)
-        .putInt(payload.length)
-        .put(payload)
-        .array();
-  }
-
-  private byte[] body(InputStream response) throws IOException {
-    if (!line(response).startsWith("HTTP/1.1 200")) {
-      throw new IOException("the HTTP status is not 200");
-    }
-    int length = -1;
-    boolean isGrpcWeb = false;
-    for (String header = line(response); !header.isEmpty(); header = line(response)) {
-      int colon = header.indexOf(':');
-      String value = header.substring(colon + 1).strip();
-      switch (header.substring(0, Math.max(0, colon)).toLowerCase(Locale.ROOT)) {
-        case "content-length" -> length = Integer.parseInt(value);
-        case "content-type" -> isGrpcWeb = value.equals(CONTENT_TYPE);
-        default -> {}
+    try (DataInputStream in = new DataInputStream(http.getInputStream())) {
+      byte[] message = frame(in, MESSAGE);
+      String status = new String(frame(in, STATUS), ISO_8859_1);
+      if (!status.lines().anyMatch("grpc-status: 0"::equals)) {
+        throw new IOException(status);
       }
+      return message;
     }
-    if (!isGrpcWeb || length < 0 || length > maxResponseBytes) {
-      throw new IOException("the response has an unexpected content type or length");
-    }
-    byte[] body = response.readNBytes(length);
-    if (body.length < length) {
-      throw new EOFException("the response is truncated");
-    }
-    return body;
   }
 
-  private static String line(InputStream in) throws IOException {
-    StringBuilder line = new StringBuilder();
-    for (int next = in.read(); next != '\n'; next = in.read()) {
-      if (next < 0 || line.length() == MAX_HEADER_BYTES) {
-        throw new EOFException("a response header is truncated or too long");
+  private HttpURLConnection open(String method) throws IOException {
+    URI uri =
+        URI.create((credentials.isEncrypted() ? "https://" : "http://") + server + "/" + method);
+    HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+    if (http instanceof HttpsURLConnection tls) {
+      if (tlsSockets == null) {
+        tlsSockets = credentials.context().orElseThrow().getSocketFactory();
       }
-      if (next != '\r') {
-        line.append((char) next);
-      }
+      tls.setSSLSocketFactory(tlsSockets);
     }
-    return line.toString();
+    http.setConnectTimeout(timeoutMillis);
+    http.setReadTimeout(timeoutMillis);
+    http.setInstanceFollowRedirects(false);
+    http.setDoOutput(true);
+    http.setRequestProperty("Content-Type", CONTENT_TYPE);
+    credentials
+        .token()
+        .ifPresent(token -> http.setRequestProperty("Authorization", "Bearer " + token));
+    return http;
   }
 
-  /** Returns the single message of a response body, if the trailing status is OK. */
-  private static byte[] message(byte[] body) throws IOException {
-    ByteBuffer buffer = ByteBuffer.wrap(body);
-    byte[] message = frame(buffer, MESSAGE);
-    String status = new String(frame(buffer, STATUS), ISO_8859_1);
-    if (!status.lines().anyMatch("grpc-status: 0"::equals)) {
-      throw new IOException(status);
-    }
-    return message;
-  }
-
-  private static byte[] frame(ByteBuffer buffer, byte type) throws IOException {
-    if (buffer.remaining() < PREFIX_BYTES || buffer.get() != type) {
+  private byte[] frame(DataInputStream in, byte type) throws IOException {
+    int length = in.readByte() == type ? in.readInt() : -1;
+    if (length < 0 || length > maxResponseBytes) {
       throw new IOException("the response lacks the expected gRPC-Web frame");
     }
-    int length = buffer.getInt();
-    if (length < 0 || length > buffer.remaining()) {
-      throw new IOException("a gRPC-Web frame has the invalid length " + length);
-    }
     byte[] frame = new byte[length];
-    buffer.get(frame);
+    in.readFully(frame);
     return frame;
   }
 
   @Override
   public void close() {
-    if (socket != null) {
-      try {
-        socket.close();
-      } catch (IOException ignored) {
-        // The connection is no longer needed.
-      }
+    if (latest != null) {
+      latest.disconnect();
     }
-    in = null;
   }
 }

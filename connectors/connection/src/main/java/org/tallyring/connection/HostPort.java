@@ -1,5 +1,7 @@
 package org.tallyring.connection;
 
+import com.google.common.net.HostAndPort;
+
 /**
  * A server address.
  *
@@ -32,31 +34,16 @@ public record HostPort(String host, int port) {
     if (address.endsWith("/")) {
       address = address.substring(0, address.length() - 1);
     }
-    int colon = address.lastIndexOf(':');
-    if (colon <= 0) {
+    HostAndPort parsed;
+    try {
+      parsed = HostAndPort.fromString(address);
+    } catch (IllegalArgumentException malformed) {
       throw ConnectorException.invalid(name, text, RULE);
     }
-    String host = address.substring(0, colon);
-    boolean bracketed = host.startsWith("[") && host.endsWith("]");
-    if (bracketed) {
-      host = host.substring(1, host.length() - 1);
-    }
-    int port = port(address.substring(colon + 1));
-    boolean plain = host.chars().noneMatch(c -> c <= ' ' || c == '/' || c == '[' || c == ']');
-    if (port < 1 || host.isEmpty() || !plain || bracketed != host.contains(":")) {
+    if (parsed.getPortOrDefault(0) == 0 || !parsed.getHost().matches("[^\\x00- /\\[\\]]+")) {
       throw ConnectorException.invalid(name, text, RULE);
     }
-    return new HostPort(host, port);
-  }
-
-  /** Returns the port, or 0 if the string is not a valid port. */
-  private static int port(String text) {
-    boolean digits = text.chars().allMatch(c -> c >= '0' && c <= '9');
-    if (text.isEmpty() || text.length() > 5 || !digits) {
-      return 0;
-    }
-    int port = Integer.parseInt(text);
-    return port <= 65_535 ? port : 0;
+    return new HostPort(parsed.getHost(), parsed.getPort());
   }
 
   /** Formats the address for {@link #parse}. */

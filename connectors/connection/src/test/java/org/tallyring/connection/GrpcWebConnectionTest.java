@@ -60,7 +60,7 @@ final class GrpcWebConnectionTest {
 
     assertThat(lastRequest.get())
         .startsWith("POST /a.Service/Get HTTP/1.1\r\n")
-        .contains("\r\nauthorization: Bearer secret\r\n", "\r\ncontent-length: 11\r\n")
+        .contains("\r\nAuthorization: Bearer secret\r\n", "\r\nContent-Length: 11\r\n")
         .endsWith("\r\n\r\n\0\0\0\0\6again?");
   }
 
