@@ -145,6 +145,7 @@
     <duckdb.version>2.0.0.1</duckdb.version>
     <!-- Helm's own code, for tests that render the chart. -->
     <helm-java.version>0.0.21</helm-java.version>
+    <jedis.version>8.0.2</jedis.version>
     <kubernetes-model.version>7.5.2</kubernetes-model.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -977,6 +978,11 @@
         <groupId>org.duckdb</groupId>
         <artifactId>duckdb_jdbc</artifactId>
         <version>${duckdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>redis.clients</groupId>
+        <artifactId>jedis</artifactId>
+        <version>${jedis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>

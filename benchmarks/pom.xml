@@ -20,8 +20,10 @@
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-load</artifactId>
     </dependency>
-    
-    
+    <dependency>
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.duckdb</groupId>
       <artifactId>duckdb_jdbc</artifactId>

@@ -1,7 +1,5 @@
 package org.tallyring.benchmarks.aging;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -14,6 +12,9 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.load.MetricsPages;
+import org.tallyring.proto.credential.Credentials;
 
 /** A {@code tally standalone} process with default settings, which can be killed and restarted. */
 final class AgedServer {
@@ -100,17 +101,9 @@ final class AgedServer {
   }
 
   /** The sum of all series of a Prometheus metric. */
-  double metric(String name) throws IOException {
-    return metricLines().stream()
-        .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
-        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-        .sum();
-  }
-
-  List<String> metricLines() throws IOException {
-    try (InputStream page = URI.create("http://" + address() + "/metrics").toURL().openStream()) {
-      return new String(page.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-    }
+  double metric(String name) {
+    URI page = URI.create("http://" + address() + "/metrics");
+    return new MetricsPages(List.of(page), Credentials.NONE).sums().applyAsDouble(name);
   }
 
   private Process running() {
@@ -136,14 +129,6 @@ final class AgedServer {
 
   private void cleanUp(boolean keepData) {
     kill();
-    if (keepData) {
-      System.out.println("the data is in " + directory);
-      return;
-    }
-    try {
-      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
-    } catch (IOException e) {
-      System.err.println(directory + " could not be deleted: " + e);
-    }
+    Runs.cleanUp(directory, keepData);
   }
 }

@@ -17,12 +17,12 @@ import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -96,8 +96,7 @@ public final class AgingRun implements Callable<Integer> {
 
   /** Runs one workload. */
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new AgingRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+    Runs.execute(new AgingRun(), args);
   }
 
   @Override

@@ -14,13 +14,6 @@ final class LauncherOptions {
   @Option(names = "--port", description = "The first of 21 free ports to use. Default: random.")
   private @Nullable Integer port;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
-
   /** The launcher of the build under test. */
   Path tally() {
     return tally;

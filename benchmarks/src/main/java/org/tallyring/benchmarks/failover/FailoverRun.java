@@ -1,7 +1,5 @@
 package org.tallyring.benchmarks.failover;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import com.google.common.math.Quantiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,14 +23,13 @@ import org.tallyring.benchmarks.failover.Load.Figure;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.GeneratedCluster.ZooKeeperRole;
 import org.tallyring.benchmarks.process.Layout;
-import picocli.CommandLine;
+import org.tallyring.benchmarks.process.Runs;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Measures how long each fault interrupts writes and reads, and prints a table. */
 @Command(
     name = "benchmarks/run failover",
-    mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
       "Injects faults into a cluster with default settings, under 1,000 increments/s, and prints",
@@ -132,8 +129,7 @@ public final class FailoverRun implements Callable<Integer> {
 
   /** Runs the benchmark. */
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new FailoverRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+    Runs.execute(new FailoverRun(), args);
   }
 
   @Override
@@ -305,14 +301,6 @@ public final class FailoverRun implements Callable<Integer> {
 
   private void cleanUp(GeneratedCluster cluster, Path directory) {
     cluster.close();
-    if (keep || reuse != null) {
-      System.err.println("The data and the logs are in " + directory);
-      return;
-    }
-    try {
-      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
-    } catch (IOException e) {
-      System.err.println(directory + " could not be deleted: " + e);
-    }
+    Runs.cleanUp(directory, keep || reuse != null);
   }
 }

@@ -3,8 +3,6 @@ package org.tallyring.benchmarks.figures;
 import com.google.common.base.Stopwatch;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -18,11 +16,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.load.process.ServerProcess;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,7 +33,6 @@ import picocli.CommandLine.Option;
     name = "benchmarks/run figures",
     sortOptions = false,
     showDefaultValues = true,
-    mixinStandardHelpOptions = true,
     description =
         "Measures the performance figures of the README. Needs wrk, and Redis 7.2 or later.")
 public final class FiguresRun implements Callable<Integer> {
@@ -92,8 +89,7 @@ public final class FiguresRun implements Callable<Integer> {
 
   /** Runs the benchmark. */
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new FiguresRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+    Runs.execute(new FiguresRun(), args);
   }
 
   @Override
@@ -243,10 +239,6 @@ public final class FiguresRun implements Callable<Integer> {
   private static void cleanUp(ServerProcesses server, GeneratedCluster cluster, Path directory) {
     server.close();
     cluster.close();
-    try {
-      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
-    } catch (IOException e) {
-      System.err.println("cannot delete " + directory + ": " + e);
-    }
+    Runs.cleanUp(directory, /* keep= */ false);
   }
 }

@@ -12,11 +12,11 @@ import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.rankings.WaitingThreads;
 import org.tallyring.benchmarks.redis.RedisServer;
-import org.tallyring.benchmarks.redis.RespConnection;
 import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.load.keys.ZipfKeys;
+import redis.clients.jedis.Jedis;
 
 /**
  * Threads that each wait for one read of the all-time counts after another, during steady writes.
@@ -56,12 +56,12 @@ enum ReadLoad implements Load {
     };
   }
 
-  private String read(RespConnection redis) throws IOException {
+  private Object read(Jedis redis) {
     String allTime = RedisServer.sets().get(RedisServer.sets().size() - 1);
     return switch (this) {
-      case COUNT -> redis.call("ZSCORE", allTime, anyKey());
-      case RANK -> redis.call("ZREVRANK", allTime, anyKey());
-      case TOP -> redis.call("ZREVRANGE", allTime, "0", Integer.toString(TOP_K - 1), "WITHSCORES");
+      case COUNT -> redis.zscore(allTime, anyKey());
+      case RANK -> redis.zrevrank(allTime, anyKey());
+      case TOP -> redis.zrevrangeWithScores(allTime, 0, TOP_K - 1);
     };
   }
 
@@ -74,14 +74,18 @@ enum ReadLoad implements Load {
   @Override
   public Sample onRedis(RedisServer server, Duration length) throws IOException {
     try (Closer closer = Closer.create()) {
-      RespConnection writer = closer.register(server.connect());
+      Jedis writer = closer.register(server.connect());
       List<Callable<?>> reads = new ArrayList<>();
       for (int i = 0; i < WaitingThreads.COUNT; i++) {
-        RespConnection connection = closer.register(server.connect());
+        Jedis connection = closer.register(server.connect());
         reads.add(() -> read(connection));
       }
       double rate =
-          WaitingThreads.rateDuring(count -> increment(writer, count), reads, LEAD_IN, length);
+          WaitingThreads.rateDuring(
+              count -> RedisServer.increment(writer, RedisServer.sets(), ReadLoad::anyKey, count),
+              reads,
+              LEAD_IN,
+              length);
       return new Sample(rate, null, null, null, 0);
     } catch (FixedRate.MissedException missed) {
       return failed(missed);
@@ -92,15 +96,6 @@ enum ReadLoad implements Load {
   private static Sample failed(FixedRate.MissedException missed) {
     System.err.println(missed.getMessage());
     return new Sample(0, null, null, null, 1);
-  }
-
-  private static void increment(RespConnection redis, int count) throws IOException {
-    List<String[]> commands = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      String key = anyKey();
-      RedisServer.sets().forEach(set -> commands.add(new String[] {"ZINCRBY", set, "1", key}));
-    }
-    redis.pipeline(commands);
   }
 
   private static String anyKey() {

@@ -2,8 +2,6 @@ package org.tallyring.benchmarks.rankings;
 
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,11 +15,11 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.load.process.ServerProcess;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -73,13 +71,6 @@ public final class CostsRun implements Callable<Integer> {
   @Option(names = "--tally", hidden = true)
   private Path tally = Path.of("deploy/bin/tally");
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
-
   private final Events events = new Events(KEYS);
   private final Table<CostRow, Servers, Double> figures = HashBasedTable.create();
 
@@ -90,8 +81,7 @@ public final class CostsRun implements Callable<Integer> {
 
   /** Runs the benchmark. */
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new CostsRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+    Runs.execute(new CostsRun(), args);
   }
 
   @Override
@@ -150,7 +140,7 @@ public final class CostsRun implements Callable<Integer> {
       }
     }
     // After a failure, the logs stay.
-    MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    Runs.cleanUp(directory, /* keep= */ false);
   }
 
   private void print(String title, boolean ofClient, BiFunction<CostRow, Servers, String> cells) {

@@ -1,7 +1,5 @@
 package org.tallyring.benchmarks.rankings;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,11 +9,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.load.process.ServerProcess;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -75,18 +73,11 @@ public final class RankingsRun implements Callable<Integer> {
   @Option(names = "--tally", hidden = true)
   private Path tally = Path.of("deploy/bin/tally");
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
-
   private RankingsRun() {}
 
   /** Runs the benchmark. */
   public static void main(String[] args) {
-    System.exit(new CommandLine(new RankingsRun()).execute(args));
+    Runs.execute(new RankingsRun(), args);
   }
 
   @Override
@@ -162,14 +153,6 @@ public final class RankingsRun implements Callable<Integer> {
   private void cleanUp(ServerProcesses server, GeneratedCluster cluster, Path directory) {
     server.close();
     cluster.close();
-    if (keep) {
-      System.err.println("the data is in " + directory);
-      return;
-    }
-    try {
-      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
-    } catch (IOException e) {
-      System.err.println("cannot delete " + directory + ": " + e);
-    }
+    Runs.cleanUp(directory, keep);
   }
 }

@@ -1,10 +1,12 @@
 package org.tallyring.benchmarks.redis;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.tallyring.load.Outcomes;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Protocol.Command;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
  * A Redis connection with a bounded number of increments in flight. One thread both sends commands
@@ -12,19 +14,10 @@ import org.tallyring.load.Outcomes;
  */
 final class Pipeline implements AutoCloseable {
 
-  /** Waits without a timeout for two durable replicas, as three nodes do. */
-  private static final byte[] WAITAOF = RespConnection.encode("WAITAOF", "1", "1", "0");
-
-  /**
-   * Precedes {@link #WAITAOF}, which alone polls a replica before its fsync, and then waits up to a
-   * second for the next report.
-   */
-  private static final byte[] WAIT = RespConnection.encode("WAIT", "1", "0");
-
-  private final RespConnection connection;
+  private final Connection connection;
+  private final Recipe recipe;
+  private final String scriptHash;
   private final boolean replicated;
-  private final IncrementTemplate template;
-  private final int replies;
   private final Outcomes outcomes;
   private final LongAdder acknowledged;
 
@@ -47,7 +40,7 @@ final class Pipeline implements AutoCloseable {
    * @param acknowledged the counter of successful increments
    */
   Pipeline(
-      RespConnection connection,
+      Connection connection,
       Recipe recipe,
       String scriptHash,
       int depth,
@@ -55,9 +48,9 @@ final class Pipeline implements AutoCloseable {
       Outcomes outcomes,
       LongAdder acknowledged) {
     this.connection = connection;
+    this.recipe = recipe;
+    this.scriptHash = scriptHash;
     this.replicated = replicated;
-    this.template = new IncrementTemplate(recipe, scriptHash);
-    this.replies = recipe.replies();
     this.outcomes = outcomes;
     this.acknowledged = acknowledged;
     due = new long[depth];
@@ -66,7 +59,7 @@ final class Pipeline implements AutoCloseable {
   }
 
   /** Sends an increment, first waiting for replies if the pipeline is full. */
-  void send(byte[] member, int rank, long dueNanos, boolean isSampled) throws IOException {
+  void send(String member, int rank, long dueNanos, boolean isSampled) {
     if (isFull()) {
       awaitAtMost(due.length / 2);
     }
@@ -75,12 +68,12 @@ final class Pipeline implements AutoCloseable {
     ranks[slot] = rank;
     sampled[slot] = isSampled;
     sent++;
-    connection.write(template.with(member));
+    recipe.send(connection, scriptHash, member);
     if (replicated && isFull()) {
       // Requested now, so that the connections of one thread wait concurrently.
       requestReplication();
     } else if (due.length == 1) {
-      connection.flush();
+      flush();
     }
   }
 
@@ -88,33 +81,32 @@ final class Pipeline implements AutoCloseable {
     return sent - completed == due.length;
   }
 
-  /** Flushes the buffer and reads the replies that have arrived. */
-  void idle() throws IOException {
-    connection.flush();
-    while (!replicated && completed < sent && connection.hasReply()) {
-      completeOldest(readError());
-    }
-  }
-
   /** Waits until at most {@code maxInFlight} increments are in flight. */
-  void awaitAtMost(int maxInFlight) throws IOException {
+  void awaitAtMost(int maxInFlight) {
     if (replicated) {
       awaitReplica();
       return;
     }
-    connection.flush();
     while (sent - completed > maxInFlight) {
       completeOldest(readError());
     }
   }
 
-  private void requestReplication() throws IOException {
-    connection.write(WAIT);
-    connection.write(WAITAOF);
-    connection.flush();
+  private void requestReplication() {
+    // WAITAOF alone polls a replica before its fsync, and then waits up to a second for the next
+    // report.
+    connection.sendCommand(Command.WAIT, "1", "0");
+    // Waits without a timeout for two durable replicas, as three nodes do.
+    connection.sendCommand(Command.WAITAOF, "1", "1", "0");
+    flush();
   }
 
-  private void awaitReplica() throws IOException {
+  /** Jedis flushes only when it is asked for replies. */
+  private void flush() {
+    connection.getMany(0);
+  }
+
+  private void awaitReplica() {
     if (!isFull()) {
       requestReplication();
     }
@@ -122,21 +114,18 @@ final class Pipeline implements AutoCloseable {
     while (errors.size() < sent - completed) {
       errors.add(readError());
     }
-    connection.reply(); // of WAIT
-    String reply = connection.reply();
-    if (reply.startsWith("-")) {
-      throw new IOException("WAITAOF, which needs Redis 7.2 or later, failed: " + reply);
+    if (connection.getMany(2).get(1) instanceof JedisDataException e) {
+      throw new IllegalStateException("WAITAOF, which needs Redis 7.2 or later, failed", e);
     }
     errors.forEach(this::completeOldest);
   }
 
   /** Reads the replies to one increment. Returns an empty string if none is an error. */
-  private String readError() throws IOException {
+  private String readError() {
     String error = "";
-    for (int i = 0; i < replies; i++) {
-      String reply = connection.reply();
-      if (reply.startsWith("-")) {
-        error = reply;
+    for (Object reply : connection.getMany(recipe.replies())) {
+      if (reply instanceof JedisDataException e) {
+        error = String.valueOf(e.getMessage());
       }
     }
     return error;
@@ -146,7 +135,7 @@ final class Pipeline implements AutoCloseable {
     int slot = (int) (completed % due.length);
     completed++;
     if (!error.isEmpty()) {
-      outcomes.failed(error.substring(1).split(" ", 2)[0], 0, ranks[slot], true);
+      outcomes.failed(error.split(" ", 2)[0], 0, ranks[slot], true);
       return;
     }
     acknowledged.increment();
@@ -156,7 +145,7 @@ final class Pipeline implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     connection.close();
   }
 }

@@ -1,6 +1,9 @@
 package org.tallyring.benchmarks.redis;
 
 import java.util.List;
+import redis.clients.jedis.CommandArguments;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Protocol.Command;
 
 /** How an increment is counted in Redis: in one sorted set for each window. */
 enum Recipe {
@@ -22,6 +25,24 @@ enum Recipe {
       redis.call('ZINCRBY', KEYS[4], 1, ARGV[1])
       return 1
       """;
+
+  /**
+   * Buffers the commands of one increment.
+   *
+   * @param scriptHash the hash of {@link #SCRIPT}
+   */
+  void send(Connection connection, String scriptHash, String member) {
+    if (this == SORTED_SETS) {
+      SETS.forEach(set -> connection.sendCommand(Command.ZINCRBY, set, "1", member));
+    } else {
+      connection.sendCommand(
+          new CommandArguments(Command.EVALSHA)
+              .add(scriptHash)
+              .add(SETS.size())
+              .keys(SETS)
+              .add(member));
+    }
+  }
 
   /** The number of replies per increment. */
   int replies() {

@@ -1,15 +1,25 @@
 package org.tallyring.benchmarks.redis;
 
+import static com.google.common.collect.ImmutableMultiset.toImmutableMultiset;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.load.process.ServerProcess;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
  * A fresh {@code redis-server} with an append-only file, on loopback, in a directory of its own.
@@ -71,19 +81,18 @@ public final class RedisServer implements AutoCloseable {
         new RedisServer(
             ServerProcess.start(command, directory, "Ready to accept connections", START_TIMEOUT),
             port);
-    try (RespConnection connection = server.connect()) {
+    try (Jedis connection = server.connect()) {
       for (int i = 0; i < replicas; i++) {
         server.replicas.add(start(program, fsync, 0, 0, parent));
-        try (RespConnection replica = server.replicas.get(i).connect()) {
-          replica.call("REPLICAOF", "127.0.0.1", Integer.toString(port));
+        try (Jedis replica = server.replicas.get(i).connect()) {
+          replica.replicaof("127.0.0.1", port);
         }
       }
       fill(connection, members);
-      String all = Integer.toString(replicas);
-      if (!connection.call("WAIT", all, Long.toString(START_TIMEOUT.toMillis())).equals(all)) {
+      if (connection.waitReplicas(replicas, START_TIMEOUT.toMillis()) != replicas) {
         throw new IOException("Redis's replicas did not catch up within " + START_TIMEOUT);
       }
-      connection.call("CONFIG", "SET", "appendfsync", fsync.name().toLowerCase(Locale.ROOT));
+      connection.configSet("appendfsync", fsync.name().toLowerCase(Locale.ROOT));
     } catch (IOException | InterruptedException | RuntimeException failure) {
       server.close();
       throw failure;
@@ -91,18 +100,30 @@ public final class RedisServer implements AutoCloseable {
     return server;
   }
 
-  private static void fill(RespConnection connection, int members) throws IOException {
-    for (int from = 0; from < members; from += MEMBERS_PER_CALL) {
-      int count = Math.min(MEMBERS_PER_CALL, members - from);
-      for (String set : Recipe.SETS) {
-        String[] words = new String[2 + 2 * count];
-        words[0] = "ZADD";
-        words[1] = set;
-        for (int i = 0; i < count; i++) {
-          words[2 + 2 * i] = "1";
-          words[3 + 2 * i] = ZipfKeys.key(from + i);
-        }
-        connection.call(words);
+  private static void fill(Jedis connection, int members) {
+    Multiset<String> once =
+        IntStream.range(0, members).mapToObj(ZipfKeys::key).collect(toImmutableMultiset());
+    Recipe.SETS.forEach(set -> load(connection, set, once));
+  }
+
+  /** Adds each member once with its count, which is much faster than an increment per event. */
+  public static void load(Jedis connection, String set, Multiset<String> members) {
+    for (List<String> some : Iterables.partition(members.elementSet(), MEMBERS_PER_CALL)) {
+      connection.zadd(set, Maps.toMap(some, member -> (double) members.count(member)));
+    }
+  }
+
+  /** Sends a number of increments, each to all of the sets, in one round trip. */
+  public static void increment(
+      Jedis connection, List<String> sets, Supplier<String> members, int count) {
+    var pipeline = connection.pipelined();
+    for (int i = 0; i < count; i++) {
+      String member = members.get();
+      sets.forEach(set -> pipeline.zincrby(set, 1, member));
+    }
+    for (Object reply : pipeline.syncAndReturnAll()) {
+      if (reply instanceof JedisDataException e) {
+        throw e;
       }
     }
   }
@@ -113,16 +134,16 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /** Opens a connection, which the caller closes. */
-  public RespConnection connect() throws IOException {
-    return RespConnection.to(port);
+  public Jedis connect() {
+    Connection connection = new Connection("127.0.0.1", port);
+    connection.connect();
+    // A union of large sets, or the wait for a replica, outlasts the default of 2 s.
+    connection.setSoTimeout(0);
+    return new Jedis(connection);
   }
 
   boolean isReplicated() {
     return !replicas.isEmpty();
-  }
-
-  ServerProcess process() {
-    return process;
   }
 
   /** The CPU time that the server and its replicas have used, in nanoseconds. */

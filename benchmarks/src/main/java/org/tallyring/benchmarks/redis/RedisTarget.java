@@ -1,12 +1,9 @@
 package org.tallyring.benchmarks.redis;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 import org.tallyring.load.CallStyle;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.Producer;
@@ -14,25 +11,23 @@ import org.tallyring.load.ServerFigures;
 import org.tallyring.load.Shares;
 import org.tallyring.load.Target;
 import org.tallyring.load.keys.ZipfKeys;
+import redis.clients.jedis.Jedis;
 
 /** Adapts a Redis server to the load generator. */
 final class RedisTarget implements Target {
 
   private final RedisServer server;
-  private final RespConnection control;
+  private final Jedis control;
   private final List<Pipeline> pipelines = new ArrayList<>();
-  private final byte[][] members;
+  private final String[] members;
   private final boolean waits;
   private final LongAdder acknowledged = new LongAdder();
 
-  private RedisTarget(RedisServer server, RespConnection control, int keys, boolean waits) {
+  private RedisTarget(RedisServer server, Jedis control, int keys, boolean waits) {
     this.waits = waits;
     this.server = server;
     this.control = control;
-    members = new byte[keys][];
-    for (int rank = 0; rank < keys; rank++) {
-      members[rank] = ZipfKeys.key(rank).getBytes(US_ASCII);
-    }
+    members = IntStream.range(0, keys).mapToObj(ZipfKeys::key).toArray(String[]::new);
   }
 
   /**
@@ -46,16 +41,15 @@ final class RedisTarget implements Target {
       int keys,
       int connections,
       int depth,
-      Outcomes outcomes)
-      throws IOException {
-    RespConnection control = server.connect();
+      Outcomes outcomes) {
+    Jedis control = server.connect();
     RedisTarget target =
         new RedisTarget(server, control, keys, scenario.style() == CallStyle.WAITING);
-    String hash = control.call("SCRIPT", "LOAD", Recipe.SCRIPT);
+    String hash = control.scriptLoad(Recipe.SCRIPT);
     for (int i = 0; i < connections; i++) {
       target.pipelines.add(
           new Pipeline(
-              server.connect(),
+              server.connect().getConnection(),
               scenario.recipe(),
               hash,
               depth,
@@ -78,14 +72,10 @@ final class RedisTarget implements Target {
 
   @Override
   public ServerFigures figures() {
-    try {
-      return new ServerFigures(
-          server.cpuNanos(),
-          figure(control.call("INFO", "stats"), "total_net_input_bytes"),
-          figure(control.call("INFO", "persistence"), "aof_current_size"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return new ServerFigures(
+        server.cpuNanos(),
+        figure(control.info("stats"), "total_net_input_bytes"),
+        figure(control.info("persistence"), "aof_current_size"));
   }
 
   private static double figure(String info, String name) {
@@ -98,14 +88,10 @@ final class RedisTarget implements Target {
 
   @Override
   public void close() {
-    try {
-      for (Pipeline pipeline : pipelines) {
-        pipeline.close();
-      }
-      control.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    for (Pipeline pipeline : pipelines) {
+      pipeline.close();
     }
+    control.close();
   }
 
   /** Sends round-robin over one sender's connections. */
@@ -123,15 +109,11 @@ final class RedisTarget implements Target {
     public boolean send(int metric, int rank, long dueNanos, boolean sampled) {
       Pipeline pipeline = assigned.get(next);
       next = next + 1 == assigned.size() ? 0 : next + 1;
-      try {
-        pipeline.send(members[rank], rank, dueNanos, sampled || waits);
-        if (waits) {
-          pipeline.awaitAtMost(0);
-        }
-        return true;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+      pipeline.send(members[rank], rank, dueNanos, sampled || waits);
+      if (waits) {
+        pipeline.awaitAtMost(0);
       }
+      return true;
     }
 
     @Override
@@ -139,25 +121,16 @@ final class RedisTarget implements Target {
       return 1;
     }
 
+    /** Jedis cannot poll for replies. Only a load with a fixed rate is ever idle. */
     @Override
     public void idle() {
-      try {
-        for (Pipeline pipeline : assigned) {
-          pipeline.idle();
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      finish();
     }
 
     @Override
     public void finish() {
-      try {
-        for (Pipeline pipeline : assigned) {
-          pipeline.awaitAtMost(0);
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+      for (Pipeline pipeline : assigned) {
+        pipeline.awaitAtMost(0);
       }
     }
   }

@@ -1,6 +1,5 @@
 package org.tallyring.benchmarks.redis;
 
-import java.io.IOException;
 import java.util.List;
 import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.load.CallStyle;
@@ -61,7 +60,7 @@ public enum Scenario {
   /** Runs the Redis side. */
   public LoadReport run(
       RedisServer server, LoadPlan plan, int unaryConnections, LoadWatcher watcher)
-      throws IOException, InterruptedException {
+      throws InterruptedException {
     int connections = style == CallStyle.UNARY ? unaryConnections : plan.threads();
     int depth = style == CallStyle.PIPELINED ? PIPELINE_DEPTH : 1;
     Outcomes outcomes = new Outcomes();

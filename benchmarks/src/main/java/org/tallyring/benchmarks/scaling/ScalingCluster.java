@@ -55,12 +55,6 @@ final class ScalingCluster implements AutoCloseable {
         paramLabel = "DIR",
         description = "The parent of the temporary directory.")
     Path data = Path.of(System.getProperty("java.io.tmpdir"));
-
-    @Option(
-        names = {"-h", "--help"},
-        usageHelp = true,
-        description = "Shows this help.")
-    boolean help;
   }
 
   static final Duration TIMEOUT = Duration.ofMinutes(5);

@@ -1,6 +1,7 @@
 package org.tallyring.benchmarks.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,16 +12,19 @@ import java.net.Socket;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.keys.ZipfKeys;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Tests the protocol against a socket that fakes Redis. */
 final class PipelineTest {
 
-  private static final byte[] MEMBER = ZipfKeys.key(1).getBytes(US_ASCII);
+  private static final String MEMBER = ZipfKeys.key(1);
 
   private final Outcomes outcomes = new Outcomes();
   private final LongAdder acknowledged = new LongAdder();
@@ -29,7 +33,7 @@ final class PipelineTest {
   private ServerSocket listening;
 
   @SuppressWarnings("NullAway.Init")
-  private RespConnection connection;
+  private Connection connection;
 
   @SuppressWarnings("NullAway.Init")
   private Socket redis;
@@ -37,7 +41,8 @@ final class PipelineTest {
   @BeforeEach
   void connect() throws IOException {
     listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    connection = RespConnection.to(listening.getLocalPort());
+    connection = new Connection("127.0.0.1", listening.getLocalPort());
+    connection.setTimeoutInfinite();
     redis = listening.accept();
   }
 
@@ -60,21 +65,22 @@ final class PipelineTest {
     return new String(redis.getInputStream().readNBytes(bytes), US_ASCII);
   }
 
+  /** A command in RESP. */
+  private static String command(String words) {
+    return Stream.of(words.split(" "))
+        .map(word -> "$" + word.length() + "\r\n" + word + "\r\n")
+        .collect(joining("", "*" + words.split(" ").length + "\r\n", ""));
+  }
+
   @Test
   void sendsOneCommandPerWindowAndAcknowledgesAfterTheLastReply() throws IOException {
-    Pipeline pipeline = pipeline(Recipe.SORTED_SETS, 10);
+    Pipeline pipeline = pipeline(Recipe.SORTED_SETS, 1);
     String expected =
-        String.join(
-            "",
-            Recipe.SETS.stream()
-                .map(
-                    set ->
-                        new String(
-                            RespConnection.encode("ZINCRBY", set, "1", ZipfKeys.key(1)), US_ASCII))
-                .toList());
+        Recipe.SETS.stream()
+            .map(set -> command("ZINCRBY " + set + " 1 " + MEMBER))
+            .collect(joining());
 
     pipeline.send(MEMBER, 1, 0, false);
-    pipeline.idle();
 
     assertThat(received(expected.length())).isEqualTo(expected);
     assertThat(acknowledged.sum()).isZero();
@@ -85,22 +91,10 @@ final class PipelineTest {
 
   @Test
   void passesTheSetsAndTheMemberToTheScript() throws IOException {
-    Pipeline pipeline = pipeline(Recipe.SCRIPTED, 10);
-    String expected =
-        new String(
-            RespConnection.encode(
-                "EVALSHA",
-                "hash",
-                "4",
-                Recipe.SETS.get(0),
-                Recipe.SETS.get(1),
-                Recipe.SETS.get(2),
-                Recipe.SETS.get(3),
-                ZipfKeys.key(1)),
-            US_ASCII);
+    Pipeline pipeline = pipeline(Recipe.SCRIPTED, 1);
+    String expected = command("EVALSHA hash 4 " + String.join(" ", Recipe.SETS) + " " + MEMBER);
 
     pipeline.send(MEMBER, 1, 0, false);
-    pipeline.idle();
 
     assertThat(received(expected.length())).isEqualTo(expected);
     sendReplies(":1\r\n");
@@ -114,14 +108,7 @@ final class PipelineTest {
     pipeline.send(MEMBER, 1, 0, false);
 
     CompletableFuture<Void> second =
-        CompletableFuture.runAsync(
-            () -> {
-              try {
-                pipeline.send(MEMBER, 1, 0, false);
-              } catch (IOException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.runAsync(() -> pipeline.send(MEMBER, 1, 0, false));
     assertThat(second).isNotDone();
     sendReplies(":1\r\n");
     second.get();
@@ -148,7 +135,6 @@ final class PipelineTest {
     for (int event = 0; event < 3; event++) {
       pipeline.send(MEMBER, 1, 0, false);
     }
-    pipeline.idle();
 
     assertThatThrownBy(() -> pipeline.awaitAtMost(0)).hasMessageContaining("Redis 7.2");
     assertThat(acknowledged.sum()).isEqualTo(2);
@@ -158,9 +144,8 @@ final class PipelineTest {
   void failsWhenTheConnectionIsClosed() throws IOException {
     Pipeline pipeline = pipeline(Recipe.SCRIPTED, 10);
     pipeline.send(MEMBER, 1, 0, false);
-    pipeline.idle();
     redis.close();
 
-    assertThatThrownBy(() -> pipeline.awaitAtMost(0)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> pipeline.awaitAtMost(0)).isInstanceOf(JedisConnectionException.class);
   }
 }

@@ -89,20 +89,10 @@ public final class MetricsPages implements Supplier<ServerFigures> {
 
   /** The sum of a metric's samples over all labels. */
   private static OptionalDouble sum(String page, String name) {
-    double[] values =
-        page.lines()
-            .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
-            .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-            .toArray();
-    return values.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(sum(values));
-  }
-
-  private static double sum(double[] values) {
-    double sum = 0;
-    for (double value : values) {
-      sum += value;
-    }
-    return sum;
+    return page.lines()
+        .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .reduce(Double::sum);
   }
 
   /** Retries once, because the server may have closed a pooled connection. */

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,22 +102,6 @@ public final class ServerProcess implements AutoCloseable {
         .totalCpuDuration()
         .map(Duration::toNanos)
         .orElseThrow(() -> new IllegalStateException("server: ended (expected: running)"));
-  }
-
-  /**
-   * The process's resident memory (RSS) in bytes.
-   *
-   * @throws IOException if the process has exited, or the system is not Linux
-   */
-  public double residentBytes() throws IOException {
-    Path status = Path.of("/proc", Long.toString(process.pid()), "status");
-    try (Stream<String> lines = Files.lines(status)) {
-      return lines
-          .filter(line -> line.startsWith("VmRSS:"))
-          .mapToDouble(line -> 1024 * Double.parseDouble(line.replaceAll("[^0-9]", "")))
-          .findFirst()
-          .orElseThrow(() -> new IOException(status + ": no VmRSS (expected: of a process)"));
-    }
   }
 
   /** Stops the process, kills it after a timeout, and deletes the directory. */

@@ -104,11 +104,6 @@ public final class StandaloneProcess implements AutoCloseable {
     return address;
   }
 
-  /** The underlying process. */
-  public ServerProcess process() {
-    return process;
-  }
-
   /** The data directory. In secure mode it also holds the credentials for clients. */
   public Path data() {
     return data;
