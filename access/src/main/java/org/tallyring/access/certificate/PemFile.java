@@ -3,23 +3,23 @@ package org.tallyring.access.certificate;
 import io.grpc.util.CertificateUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.openssl.jcajce.JcaMiscPEMGenerator;
+import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
+import org.bouncycastle.util.io.pem.PemObjectGenerator;
+import org.bouncycastle.util.io.pem.PemWriter;
 import org.tallyring.proto.file.DurableFiles;
 
 /** Reads certificates and keys in PEM, and writes them atomically. */
 final class PemFile {
-
-  private static final int LINE_LENGTH = 64;
 
   private PemFile() {}
 
@@ -49,37 +49,21 @@ final class PemFile {
     }
   }
 
-  static X509Certificate certificate(X509CertificateHolder holder)
-      throws IOException, GeneralSecurityException {
-    return (X509Certificate)
-        CertificateFactory.getInstance("X.509")
-            .generateCertificate(new ByteArrayInputStream(holder.getEncoded()));
-  }
-
   static void write(Path file, X509Certificate certificate) throws IOException {
-    try {
-      write(file, "CERTIFICATE", certificate.getEncoded(), "rw-r--r--");
-    } catch (GeneralSecurityException e) {
-      throw new IOException("certificate: cannot be written", e);
-    }
+    write(file, new JcaMiscPEMGenerator(certificate), "rw-r--r--");
   }
 
   /** Only the owner and the group may read it. */
   static void writeSecret(Path file, PrivateKey key) throws IOException {
-    write(file, "PRIVATE KEY", key.getEncoded(), "rw-r-----");
+    write(file, new JcaPKCS8Generator(key, /* encryptor= */ null), "rw-r-----");
   }
 
-  private static void write(Path file, String label, byte[] content, String permissions)
+  private static void write(Path file, PemObjectGenerator content, String permissions)
       throws IOException {
-    String text =
-        "-----BEGIN "
-            + label
-            + "-----\n"
-            + Base64.getMimeEncoder(LINE_LENGTH, "\n".getBytes(StandardCharsets.US_ASCII))
-                .encodeToString(content)
-            + "\n-----END "
-            + label
-            + "-----\n";
-    DurableFiles.write(file, text.getBytes(StandardCharsets.US_ASCII), permissions);
+    StringWriter text = new StringWriter();
+    try (PemWriter pem = new PemWriter(text)) {
+      pem.writeObject(content);
+    }
+    DurableFiles.write(file, text.toString().getBytes(StandardCharsets.US_ASCII), permissions);
   }
 }

@@ -238,17 +238,7 @@ final class RankedRows {
       return 0;
     }
     byte[] key = pivot.getKey().toByteArray();
-    int[] order = sort();
-    int low = 0;
-    for (int high = order.length; low < high; ) {
-      int middle = (low + high) >>> 1;
-      if (compare(order[middle], pivot, key, onlyValue) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    return endOfPrefix(sort(), 0, row -> compare(row, pivot, key, onlyValue) < 0);
   }
 
   /** The index of the first row that fails a test which holds for a prefix. */

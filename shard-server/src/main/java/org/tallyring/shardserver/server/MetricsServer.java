@@ -10,7 +10,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -18,8 +17,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Grant;
 import org.tallyring.access.RequiredPermission;
@@ -141,14 +138,8 @@ public final class MetricsServer implements AutoCloseable {
       return HttpServer.create(address, 0);
     }
     HttpsServer server = HttpsServer.create(address, 0);
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {certificates.keyManager()}, null, null);
-      server.setHttpsConfigurator(new HttpsConfigurator(context));
-      return server;
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot enable TLS on the metrics port", e);
-    }
+    server.setHttpsConfigurator(new HttpsConfigurator(certificates.context()));
+    return server;
   }
 
   private static void handle(

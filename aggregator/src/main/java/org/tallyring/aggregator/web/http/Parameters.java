@@ -58,26 +58,25 @@ public final class Parameters {
    * Armeria's, so that authorization checks the same namespace that the request then reads.
    */
   static @Nullable String first(ServiceRequestContext context, String name) {
-    String target = context.request().path();
-    int queryAt = target.indexOf('?');
-    if (queryAt >= 0) {
-      for (String pair : target.substring(queryAt + 1).split("&", -1)) {
-        int equals = pair.indexOf('=');
-        if (equals >= 0 && name.equals(PercentDecoder.text(pair.substring(0, equals), true))) {
-          return PercentDecoder.text(pair.substring(equals + 1), true);
-        }
+    for (String pair : pairs(context)) {
+      int equals = pair.indexOf('=');
+      if (equals >= 0 && name.equals(PercentDecoder.text(pair.substring(0, equals), true))) {
+        return PercentDecoder.text(pair.substring(equals + 1), true);
       }
     }
     return null;
   }
 
+  /** Armeria's parser would stop after 1,024 parameters, and also split at semicolons. */
+  static List<String> pairs(ServiceRequestContext context) {
+    String[] target = context.request().path().split("\\?", 2);
+    return target.length == 1 || target[1].isEmpty()
+        ? List.of()
+        : List.of(target[1].split("&", -1));
+  }
+
   private void read(ServiceRequestContext context, List<String> expected) {
-    String target = context.request().path();
-    int queryAt = target.indexOf('?');
-    if (queryAt < 0 || queryAt == target.length() - 1) {
-      return;
-    }
-    for (String pair : target.substring(queryAt + 1).split("&", -1)) {
+    for (String pair : pairs(context)) {
       int equals = pair.indexOf('=');
       String encodedName = equals < 0 ? pair : pair.substring(0, equals);
       String name = PercentDecoder.text(encodedName, true);

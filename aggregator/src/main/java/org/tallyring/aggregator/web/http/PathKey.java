@@ -6,7 +6,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.ServiceRequestContextWrapper;
 import io.grpc.StatusRuntimeException;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -56,7 +55,7 @@ public final class PathKey {
     String path = queryAt < 0 ? target : target.substring(0, queryAt);
     String key = null;
     StringJoiner others = new StringJoiner("&", "?", "").setEmptyValue("");
-    for (String pair : pairs(context)) {
+    for (String pair : Parameters.pairs(context)) {
       if (!isKey(pair)) {
         others.add(pair);
       } else if (key != null) {
@@ -79,20 +78,12 @@ public final class PathKey {
 
   /** Whether the request has a {@code key} parameter, even a malformed one. */
   public static boolean isInQuery(ServiceRequestContext context) {
-    return pairs(context).stream().anyMatch(PathKey::isKey);
+    return Parameters.pairs(context).stream().anyMatch(PathKey::isKey);
   }
 
   /** Whether the request has several {@code key} parameters. */
   public static boolean isRepeated(ServiceRequestContext context) {
-    return pairs(context).stream().filter(PathKey::isKey).count() > 1;
-  }
-
-  /** Armeria's parser would stop after 1,024 parameters, and also split at semicolons. */
-  private static List<String> pairs(ServiceRequestContext context) {
-    String[] target = context.request().path().split("\\?", 2);
-    return target.length == 1 || target[1].isEmpty()
-        ? List.of()
-        : List.of(target[1].split("&", -1));
+    return Parameters.pairs(context).stream().filter(PathKey::isKey).count() > 1;
   }
 
   private static boolean isKey(String pair) {
