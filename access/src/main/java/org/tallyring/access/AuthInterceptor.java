@@ -15,6 +15,7 @@ import io.grpc.StatusRuntimeException;
 import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetUsageRequest;
@@ -157,7 +158,7 @@ public final class AuthInterceptor implements ServerInterceptor {
       }
       if (message instanceof RecordRequest request
           && authorization.caller().writesBlind(request.getNamespace())) {
-        return (Q) request.toBuilder().setBlind(true).build();
+        return (Q) Marks.blind(request);
       }
       return message instanceof RecordStreamRequest request ? (Q) markBlind(request) : message;
     }
@@ -166,7 +167,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     private RecordStreamRequest markBlind(RecordStreamRequest request) {
       RecordStreamRequest.Builder marked = request.toBuilder().clearTogether();
       if (authorization.caller().writesBlind(request.getBatch().getNamespace())) {
-        marked.getBatchBuilder().setBlind(true);
+        marked.setBatch(Marks.blind(request.getBatch()));
       }
       request.getTogetherList().forEach(each -> marked.addTogether(markBlind(each)));
       return marked.build();

@@ -5,9 +5,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies a named snapshot, as {@code NAME} or {@code NAMESPACE:NAME}.
  *
- * <p>The namespace is part of the name and not a request field, because a shard of an earlier
- * release rejects such a name. It would ignore a field, and act on another namespace's snapshot.
- *
  * @param namespace the namespace that the snapshot was taken of; null for any
  * @param name the snapshot's name
  */

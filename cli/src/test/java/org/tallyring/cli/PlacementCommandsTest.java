@@ -171,10 +171,10 @@ final class PlacementCommandsTest {
         ShardMember.newBuilder()
             .setId("shard-2")
             .setState(MemberState.MEMBER_STATE_LEFT)
-            .setVersion("0.4.0")
+            .setVersion("0.9.0")
             .build());
     assertThat(run("shards", "--output", "tsv").outLines())
         .last()
-        .isEqualTo("shard-2\t\t0\t\t0\tfalse\tLEFT\t0.4.0");
+        .isEqualTo("shard-2\t\t0\t\t0\tfalse\tLEFT\t0.9.0");
   }
 }

@@ -30,27 +30,15 @@ final class QueryCommandsTest {
         .allSatisfy(parameter -> assertThat(help).contains("--" + parameter.replace('_', '-')));
   }
 
-  @Test
-  void theRanksOfSeveralKeysFailIfTheServerIgnoresThem() {
-    Shell.Outcome outcome = run("rank a b --output csv");
-
-    assertThat(outcome.out()).isEmpty();
-    assertThat(outcome.err()).contains("too old for the ranks of several keys");
-  }
-
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "top --except a",
-        "rank --by country --value DE --window day --compare previous",
-        "series --step 5m",
-        "series --by key --top overall"
-      })
-  void aNewerOptionFailsIfTheServerIgnoresIt(String command) {
+  @ValueSource(strings = {"top --except a", "rank a b", "total", "shards"})
+  void aClusterBeforeThePreviousReleaseIsRejected(String command) {
+    cluster.version("0.8.0");
+
     Shell.Outcome outcome = run(command);
 
     assertThat(outcome.out()).isEmpty();
-    assertThat(outcome.err()).contains("the server is too old for");
+    assertThat(outcome.err()).contains("a release before 0.9.0. Upgrade its servers");
   }
 
   @Test
@@ -124,11 +112,7 @@ final class QueryCommandsTest {
   }
 
   @Test
-  void zerosFailOnAServerThatIgnoresThem() {
-    Shell.Outcome ignored = run("top --zeros");
-    assertThat(ignored.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(ignored.out()).isEmpty();
-
+  void aTotalWithZerosCountsTheKeysAtZero() {
     cluster.queries().respond("zeros: true total { count: 0 keys: 1 }");
     Shell.Outcome total = run("total --zeros --keys --where clicks=0 --output tsv");
     assertThat(total.out()).isEqualTo("0\t1\n");

@@ -79,7 +79,7 @@ final class CircuitBreaker {
                 });
   }
 
-  /** Any response ends the probes, also a rejection by an older server. */
+  /** Any response ends the probes, also a rejection. */
   private synchronized @Nullable Function<Duration, CompletableFuture<?>> next(
       @Nullable Throwable failure) {
     boolean silent =

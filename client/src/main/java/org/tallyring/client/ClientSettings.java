@@ -35,7 +35,7 @@ final class ClientSettings {
   @Nullable Path key;
   @Nullable ShownToken token;
 
-  /** Bulk loads written against earlier releases rely on backpressure through a failover. */
+  /** Bulk loads rely on backpressure through a failover. */
   Duration effectiveMaxBlock() {
     return maxBlock != null ? maxBlock : deadline;
   }

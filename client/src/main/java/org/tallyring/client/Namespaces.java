@@ -80,8 +80,8 @@ public final class Namespaces {
   /**
    * As {@link #createMetric(String, String, String...)}, with a scale or a minimum.
    *
-   * @throws TallyringException also if an option is out of bounds or some shard is too old for it
-   *     (BAD_PARAMETER), or the metric exists with another scale or minimum (NAMESPACE_EXISTS)
+   * @throws TallyringException also if an option is out of bounds (BAD_PARAMETER), or the metric
+   *     exists with another scale or minimum (NAMESPACE_EXISTS)
    */
   public void createMetric(String namespace, String metric, MetricOptions options) {
     Arguments.reject(

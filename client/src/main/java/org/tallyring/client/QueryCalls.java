@@ -1,7 +1,6 @@
 package org.tallyring.client;
 
 import java.util.Optional;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -31,26 +30,6 @@ final class QueryCalls {
   }
 
   private QueryResult result(QueryResponse response) {
-    rejectIfIgnored(
-        "usual counts",
-        (request.getExpected() || request.hasAnomalies()) && !response.getExpected());
-    rejectIfIgnored("Query.ranksOf()", request.getRanksOfCount() > 0 && !response.getRanksOf());
-    rejectIfIgnored("Query.except()", request.getExceptCount() > 0 && !response.getExcept());
-    rejectIfIgnored(
-        "Query.rankOfValue()", !request.getRankOfValue().isEmpty() && !response.getRankOfValue());
-    rejectIfIgnored("a step of this length", request.hasStepLength() && !response.getStepLength());
-    rejectIfIgnored("Query.topOverall()", request.getTopOverall() && !response.getTopOverall());
-    rejectIfIgnored("Query.zeros()", request.getZeros() && !response.getZeros());
-    rejectIfIgnored("Query.anyOrder()", request.getAnyOrder() != response.getAnyOrder());
-    rejectIfIgnored("Query.offset()", request.getOffset() != response.getOffset());
     return new QueryResult(response, request.getIncludeList());
-  }
-
-  private static void rejectIfIgnored(String feature, boolean ignored) {
-    if (ignored) {
-      throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "the server is too old for " + feature + ". Upgrade its aggregators");
-    }
   }
 }

@@ -58,7 +58,6 @@ public final class SourceRecorder implements AutoCloseable {
   private final Map<String, SourceSection> withAssignedTimes = new ConcurrentHashMap<>();
   private final boolean assignedTimes;
   private volatile int ranges;
-  private volatile boolean readsOrdinals;
 
   private SourceRecorder(
       String source,
@@ -80,8 +79,7 @@ public final class SourceRecorder implements AutoCloseable {
     checkName("source", source);
     // The positions only save sending duplicates, which the shards would recognize too.
     GetSourcePositionsResponse known = send(runtime.reader(), source, /* abridged= */ true);
-    SourceRecorder opened =
-        new SourceRecorder(source, runtime, known, assignedTimes && known.getReadsAssignedTimes());
+    SourceRecorder opened = new SourceRecorder(source, runtime, known, assignedTimes);
     opened.updatePositions(known);
     return opened;
   }
@@ -108,7 +106,6 @@ public final class SourceRecorder implements AutoCloseable {
 
   private void updatePositions(GetSourcePositionsResponse known) {
     ranges = known.getRangesIncluded();
-    readsOrdinals = known.getReadsOrdinals();
     known.getPositionsList().stream()
         .collect(Collectors.groupingBy(SourcePosition::getPart))
         .forEach((part, counted) -> parts.put(part, section(part, counted)));
@@ -234,9 +231,7 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws TallyringException if no response arrives before the deadline
    */
   public boolean isReplaced() {
-    long currentId = send(reader, source).getNamespaceUid();
-    // Shards of earlier releases report 0.
-    return currentId != 0 && countsId != 0 && currentId != countsId;
+    return send(reader, source).getNamespaceUid() != countsId;
   }
 
   /**
@@ -260,8 +255,7 @@ public final class SourceRecorder implements AutoCloseable {
    * order. Every reader must give them the same ordinals.
    *
    * @param ordinal at least 1, and higher than the previous one at this position
-   * @throws TallyringException as in {@link #record(String, long, Increment)}, and with
-   *     UPGRADE_REQUIRED if a shard is too old for ordinals
+   * @throws TallyringException as in {@link #record(String, long, Increment)}
    */
   public void record(String part, long position, int ordinal, Increment increment) {
     requireRunning();
@@ -306,11 +300,6 @@ public final class SourceRecorder implements AutoCloseable {
   }
 
   void record(String part, long position, int ordinal, Row row) {
-    if (ordinal != 0 && !readsOrdinals) {
-      throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-          "several increments at one position need storage format 4. Upgrade every shard, then retry");
-    }
     recorder.recordFrom(sectionAt(part, position), position, ordinal, row);
   }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
@@ -58,7 +59,7 @@ public final class RecordCalls {
         route(request),
         retry,
         (address, resent) -> {
-          RecordRequest sent = resent ? request.toBuilder().setResent(true).build() : request;
+          RecordRequest sent = resent ? Marks.resent(request) : request;
           long nanos = deadline.timeRemaining(TimeUnit.NANOSECONDS);
           return calls.to(
               address, CounterServiceGrpc.getRecordMethod(), sent, Duration.ofNanos(nanos));

@@ -40,7 +40,7 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
           ? page(time, cursor, plan.k())
           : pageAtOffset(time);
     }
-    if (cursor.getPinId() != 0 && (!cursor.hasLast() || cursor.getPinnedGroups())) {
+    if (cursor.getPinId() != 0) {
       // Shards return all label values, of which the result then takes a page.
       return page(time, cursor, 0);
     }

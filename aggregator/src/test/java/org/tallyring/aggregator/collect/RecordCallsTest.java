@@ -21,6 +21,7 @@ import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
@@ -175,8 +176,7 @@ final class RecordCallsTest {
 
     assertThat(withId.join()).isEqualTo(APPLIED);
     assertThat(reason(withoutId)).isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT);
-    assertThat(shards.recorded())
-        .containsExactly(clickWithId().toBuilder().setResent(true).build());
+    assertThat(shards.recorded()).containsExactly(Marks.resent(clickWithId()));
     assertThat(routesOf(click(0))).doesNotContain("direct");
   }
 

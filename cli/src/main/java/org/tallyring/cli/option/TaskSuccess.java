@@ -1,6 +1,5 @@
 package org.tallyring.cli.option;
 
-import io.grpc.Status;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
@@ -21,10 +20,7 @@ public final class TaskSuccess {
           stub ->
               stub.recordTaskSuccess(RecordTaskSuccessRequest.newBuilder().setTask(task).build()));
     } catch (ConnectorException e) {
-      // An earlier release has no such metric.
-      if (Status.fromThrowable(e).getCode() != Status.Code.UNIMPLEMENTED) {
-        console.note("cannot record the success for monitoring: " + e.getMessage());
-      }
+      console.note("cannot record the success for monitoring: " + e.getMessage());
     }
   }
 }

@@ -7,11 +7,9 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
-import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -84,32 +82,10 @@ public abstract class QueryCommand implements Callable<Integer> {
   }
 
   QueryResponse query(ServerConnection connection, QueryRequest request) {
-    return requireSupported(
-        request,
+    QueryResponse response =
         connection.call(
-            QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request)));
-  }
-
-  /** Fails if the server has ignored an option. */
-  static QueryResponse requireSupported(QueryRequest request, QueryResponse response) {
-    rejectIfIgnored("usual counts", RequestChecks.hasExpected(request) && !response.getExpected());
-    rejectIfIgnored(
-        "the ranks of several keys", request.getRanksOfCount() > 0 && !response.getRanksOf());
-    rejectIfIgnored("--except", request.getExceptCount() > 0 && !response.getExcept());
-    rejectIfIgnored("--value", !request.getRankOfValue().isEmpty() && !response.getRankOfValue());
-    rejectIfIgnored(
-        "a --step of this length", request.hasStepLength() && !response.getStepLength());
-    rejectIfIgnored("--top", request.getTopOverall() && !response.getTopOverall());
-    rejectIfIgnored("--zeros", request.getZeros() && !response.getZeros());
-    rejectIfIgnored("--order any", request.getAnyOrder() != response.getAnyOrder());
-    rejectIfIgnored("--offset", request.getOffset() != response.getOffset());
+            QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request));
+    connection.requireSupportedRelease();
     return response;
-  }
-
-  private static void rejectIfIgnored(String feature, boolean ignored) {
-    if (ignored) {
-      throw CliException.failed(
-          "the server is too old for " + feature + ". Upgrade its aggregators");
-    }
   }
 }

@@ -46,7 +46,7 @@ public final class TopCommand extends QueryCommand {
             if (message.getUnchanged()) {
               newest.setLabel(message.getLabel());
             } else {
-              newest.clear().mergeFrom(requireSupported(request, message));
+              newest.clear().mergeFrom(message);
             }
             printer.redraw(request, newest.build());
           },

@@ -355,7 +355,6 @@ final class Columns {
    * Serializes the rows as a {@link RecordBatch}.
    *
    * @param ageMillis how long ago the rows without an event time were recorded; 0 to omit it
-   * @param compact whether all shards support shared keys and label dictionaries
    */
   ByteString encode(
       String namespace,
@@ -363,12 +362,9 @@ final class Columns {
       long sequence,
       boolean rejectionIsFinal,
       long ageMillis,
-      boolean compact,
       CountedPositions counted) {
-    LabelDictionary dictionary = compact && labels != null ? labels.dictionary() : null;
-    // Keys are shared only together with a dictionary: a shard without support for both would read
-    // a shared key as an empty one.
-    WireFields.Message keyColumns = keys.encoded(dictionary != null);
+    LabelDictionary dictionary = labels != null ? labels.dictionary() : null;
+    WireFields.Message keyColumns = keys.encoded();
     return WireFields.encode(
         batch -> {
           batch.text(RecordBatch.NAMESPACE_FIELD_NUMBER, namespace);

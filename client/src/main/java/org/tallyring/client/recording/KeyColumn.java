@@ -33,7 +33,7 @@ final class KeyColumn {
     return lengths.length;
   }
 
-  /** A shared key counts for each row, because older shards need it repeated. */
+  /** A shared key counts for each row, because the rows may be resent without its owner. */
   int bytes() {
     return size + sharedBytes;
   }
@@ -79,19 +79,10 @@ final class KeyColumn {
     return (row >= owners.length || owners[row] == 0) && has(row, key);
   }
 
-  /** Returns the columns in wire format; {@code compact} is whether keys may be shared there. */
-  WireFields.Message encoded(boolean compact) {
+  /** Returns the columns in wire format. */
+  WireFields.Message encoded() {
     if (sharedBytes == 0) {
       return message(keys, size, lengths, NO_INTS);
-    }
-    if (!compact) {
-      byte[] all = new byte[bytes()];
-      int end = 0;
-      for (int row = 0; row < rows; row++) {
-        System.arraycopy(keys, starts[row], all, end, lengths[row]);
-        end += lengths[row];
-      }
-      return message(all, end, lengths, NO_INTS);
     }
     int[] ownLengths = lengths.clone();
     int[] ownerRows = new int[rows];

@@ -46,7 +46,6 @@ final class Lane {
   private final EventLoop loop;
   private final ShardStreams streams;
   private final Results results;
-  private final Supplier<@Nullable ClusterTopology> topology;
 
   private final RecordingCounts counts;
   private final RetryTimer retries;
@@ -99,7 +98,6 @@ final class Lane {
     this.loop = loop;
     this.streams = streams;
     this.results = results;
-    this.topology = topology;
 
     this.counts = counts;
     retries = new RetryTimer(loop, random);
@@ -190,8 +188,6 @@ final class Lane {
     batch.rejection = null;
     batch.pendingOn = open;
     batch.pendingSince = loop.nanoTime();
-    ClusterTopology cluster = topology.get();
-    boolean compact = cluster != null && cluster.readsCompactBatches();
     // Rows with source positions are deduplicated in any session, and may wait for memory in this
     // one.
     boolean rejectionIsFinal = batch.inDoubt && !batch.columns.hasSourcePositions();
@@ -205,7 +201,6 @@ final class Lane {
                     batch.sequence,
                     rejectionIsFinal,
                     valueOrder.ageMillis(batch, batches.sent(), batch.pendingSince),
-                    compact,
                     counted))
             .build(),
         batch);

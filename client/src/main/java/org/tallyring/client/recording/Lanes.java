@@ -249,7 +249,7 @@ final class Lanes implements ShardStream.Listener {
   void topologyChanged(ClusterTopology next) {
     ClusterTopology previous = topology;
     topology = next;
-    if (previous.isReplacedBy(next.message())) {
+    if (previous.isOtherCluster(next.message())) {
       results.stopSource(LaneFailures.restored());
       replaceRing(newRing(next.rangeTable()));
     }

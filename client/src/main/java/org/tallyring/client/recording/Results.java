@@ -131,7 +131,7 @@ final class Results {
         if (rowResults == null || row >= rowResults.getCountsCount()) {
           TallyringException unknown =
               TallyringException.inDoubt(
-                  "the range accepted the increment but returned no count. Check that every shard is upgraded");
+                  "the range accepted the increment but returned no count. Read the count to continue");
           executor(future).execute(() -> counted.completeExceptionally(unknown));
           continue;
         }

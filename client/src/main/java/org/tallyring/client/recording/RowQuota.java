@@ -54,7 +54,7 @@ public record RowQuota(List<Quota> limits, List<BigDecimal> decimals) {
     return read.build();
   }
 
-  /** A single limit is not nested, so that shards of 0.4.0 accept it. */
+  /** A single limit is not nested, which spares each allowed row a {@code QuotaDecision}. */
   Quota toProto() {
     return limits.size() == 1 ? limits.get(0) : Quota.newBuilder().addAllLimits(limits).build();
   }

@@ -62,9 +62,6 @@ final class ShardStream
   private volatile boolean idle = true;
   private final Round round;
 
-  /** Whether the shard has announced that it accepts several batches per message. */
-  private boolean canCoalesce;
-
   private volatile @Nullable ClientCallStreamObserver<EncodedStreamRequest> call;
   private boolean ended;
   private boolean verified;
@@ -201,7 +198,7 @@ final class ShardStream
     if (batch.futures != null && bytes <= SMALL_BYTES) {
       round.add(batch.columns.rows(), inFlight, batch.pendingSince);
     }
-    if (!canCoalesce || bytes > SMALL_BYTES) {
+    if (bytes > SMALL_BYTES) {
       flushCoalesced();
       write(request);
       return;
@@ -274,7 +271,6 @@ final class ShardStream
         () -> {
           if (!ended) {
             respondedAt = loop.nanoTime();
-            canCoalesce |= response.getTakesTogether();
             inFlight -= 1 + response.getTogetherCount();
             idle = inFlight == 0;
             round.responded(1 + response.getTogetherCount());

@@ -142,7 +142,7 @@ final class ShardStreams implements ShardStream.Listener {
   }
 
   private void admit(ShardStream stream, Topology ofShard) {
-    if (Objects.requireNonNull(feed.current()).isReplacedBy(ofShard)) {
+    if (Objects.requireNonNull(feed.current()).isOtherCluster(ofShard)) {
       stream.abort("the shard belongs to another cluster");
     } else {
       reachability.responded(stream.server());

@@ -17,14 +17,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.proto.channel.ReleaseCheck;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /**
- * Fails the calls to one address with UNAVAILABLE while its server belongs to another cluster. It
- * requests the server's topology once per connection, which works with servers of any release.
+ * Fails the calls to one address with UNAVAILABLE while its server belongs to another cluster, or
+ * to one that is too old. It requests the server's topology once per connection.
  *
  * <p>A channel reconnects without notice. Call credentials are the only hook of gRPC that knows the
  * connection of a call, and can delay the call. Thread-safe.
@@ -70,11 +71,6 @@ final class ClusterCheck implements ClientInterceptor {
 
   @SuppressWarnings("ReferenceEquality") // Successive connections can have equal attributes.
   private void check(Channel channel, Attributes connection, CallCredentials.MetadataApplier call) {
-    ClusterTopology expected = own.get();
-    if (expected == null) {
-      call.apply(new Metadata());
-      return;
-    }
     Peer known = peer;
     if (known == null || known.connection != connection) {
       known = new Peer(connection, new CompletableFuture<>());
@@ -84,7 +80,8 @@ final class ClusterCheck implements ClientInterceptor {
     var unused =
         known.topology.whenComplete(
             (topology, failure) -> {
-              if (failure == null && !expected.isOtherCluster(topology)) {
+              String reason = failure == null ? violation(topology) : ShardChannels.textOf(failure);
+              if (reason == null) {
                 call.apply(new Metadata());
                 return;
               }
@@ -93,11 +90,17 @@ final class ClusterCheck implements ClientInterceptor {
               if (failure != null && (isSeed || isNoCluster(failure))) {
                 call.apply(new Metadata());
               } else {
-                String reason =
-                    failure == null ? TopologyFeed.OTHER_CLUSTER : ShardChannels.textOf(failure);
                 call.fail(Status.UNAVAILABLE.withDescription(reason));
               }
             });
+  }
+
+  private @Nullable String violation(Topology topology) {
+    String outdated = ReleaseCheck.violation(topology);
+    ClusterTopology expected = own.get();
+    return outdated == null && expected != null && expected.isOtherCluster(topology)
+        ? TopologyFeed.OTHER_CLUSTER
+        : outdated;
   }
 
   /** Every server of a cluster has the service, so the call can do no harm at one without it. */

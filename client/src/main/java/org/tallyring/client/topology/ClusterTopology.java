@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.channel.ReleaseCheck;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
@@ -28,13 +29,21 @@ public final class ClusterTopology {
   /**
    * Validates and wraps a topology message.
    *
-   * @throws IllegalArgumentException if it is incomplete, or the cluster uses a hash function that
-   *     this library does not know
+   * @throws IllegalArgumentException if it is incomplete, or the cluster is too old or uses a hash
+   *     function that this library does not know
    */
   public static ClusterTopology of(Topology message) {
+    String outdated = ReleaseCheck.violation(message);
+    if (outdated != null) {
+      throw new IllegalArgumentException(outdated);
+    }
     if (!message.getHashName().equals(KeyHash.NAME)) {
       throw new IllegalArgumentException(
-          "hash_name: " + message.getHashName() + " (expected: " + KeyHash.NAME + ")");
+          "hash_name: "
+              + message.getHashName()
+              + " (expected: "
+              + KeyHash.NAME
+              + "). Upgrade this client");
     }
     RangeTable rangeTable = new RangeTable(message.getRangeCount());
     if (message.getRangesCount() != rangeTable.rangeCount()) {
@@ -100,11 +109,6 @@ public final class ClusterTopology {
     return own != null && message.getOneProcess() ? message.getShards(0).getAddress() : own;
   }
 
-  /** Whether all shards support batches with shared keys and label dictionaries. */
-  public boolean readsCompactBatches() {
-    return message.getReadsCompactBatches();
-  }
-
   /** The addresses of the live shards. */
   Collection<String> addresses() {
     return addresses.values();
@@ -146,25 +150,10 @@ public final class ClusterTopology {
         .anyMatch(range -> range.getOwner().equals(shard.getId()));
   }
 
-  /** Whether a topology has another name, range count or id. Shards before 0.5.0 report no id. */
-  boolean isOtherCluster(Topology other) {
+  /** Whether a topology is of another cluster, which lacks this one's producer sessions. */
+  public boolean isOtherCluster(Topology other) {
     return message.getRangeCount() != other.getRangeCount()
         || !cluster().equals(other.getCluster())
-        || (bothHaveIds(other) && !message.getClusterId().equals(other.getClusterId()));
-  }
-
-  /**
-   * Whether a topology is of a new cluster, which lacks this one's producer sessions. Without ids,
-   * every epoch must be lower: a shard that merely lags knows those of the ranges that it serves.
-   */
-  public boolean isReplacedBy(Topology other) {
-    return isOtherCluster(other)
-        || (!bothHaveIds(other)
-            && other.getRangesList().stream()
-                .allMatch(range -> range.getEpoch() < range(range.getRangeId()).getEpoch()));
-  }
-
-  private boolean bothHaveIds(Topology other) {
-    return !message.getClusterId().isEmpty() && !other.getClusterId().isEmpty();
+        || !message.getClusterId().equals(other.getClusterId());
   }
 }

@@ -185,7 +185,7 @@ public final class TopologyFeed implements AutoCloseable {
 
   /**
    * Wraps the channel to an address, so that its calls fail with UNAVAILABLE instead of reaching a
-   * server of another cluster.
+   * server of another cluster, or of one that is too old.
    */
   public Channel withinCluster(String address, Channel channel) {
     return ClientInterceptors.intercept(
@@ -378,12 +378,12 @@ public final class TopologyFeed implements AutoCloseable {
   /** Whether a remembered address reports another cluster. */
   private boolean isForeign(Subscription from, Topology message) {
     ClusterTopology known = current;
-    return known != null && !seeds.contains(from.address) && known.isReplacedBy(message);
+    return known != null && !seeds.contains(from.address) && known.isOtherCluster(message);
   }
 
   private void accept(Subscription from, ClusterTopology topology) {
     ClusterTopology previous = current;
-    if (previous != null && previous.isReplacedBy(topology.message())) {
+    if (previous != null && previous.isOtherCluster(topology.message())) {
       logger.warn(
           "The configured server {} belongs to a new cluster with the id {}, which replaces {}."
               + " Writes and reads now go there; if it was not rebuilt, correct the list of servers.",
@@ -477,15 +477,16 @@ public final class TopologyFeed implements AutoCloseable {
         }
         if (known != null && !topology.cluster().equals(known.cluster())) {
           throw new IllegalArgumentException(
-              "cluster: " + topology.cluster() + " (expected: " + known.cluster() + ")");
+              "cluster: "
+                  + topology.cluster()
+                  + " (expected: "
+                  + known.cluster()
+                  + "). Correct the list of servers");
         }
       } catch (IllegalArgumentException unusable) {
         logger.error(
-            "The topology from {} is incompatible: {}. Upgrade this client"
-                + " or correct its list of servers.",
-            from.address,
-            unusable.getMessage());
-        from.abandon("the topology is incompatible");
+            "The topology from {} is incompatible: {}", from.address, unusable.getMessage());
+        from.abandon("the topology is incompatible: " + unusable.getMessage());
         return;
       }
       if (!reachable) {

@@ -76,7 +76,7 @@ public final class FakeCluster implements AutoCloseable {
   volatile boolean hints = true;
 
   private volatile boolean outOfTouch;
-  private volatile boolean readsCompactBatches;
+  private volatile String version = "";
   private volatile boolean oneProcess;
   private volatile boolean forwards;
 
@@ -312,9 +312,9 @@ public final class FakeCluster implements AutoCloseable {
     this.outOfTouch = outOfTouch;
   }
 
-  /** Sets whether the topology reports support for compact batches. */
-  public void readsCompactBatches(boolean readsCompactBatches) {
-    this.readsCompactBatches = readsCompactBatches;
+  /** Sets the release that the shards report. */
+  public void version(String version) {
+    this.version = version;
   }
 
   /**
@@ -433,12 +433,15 @@ public final class FakeCluster implements AutoCloseable {
             .setRangeCount(rangeCount)
             .setHashName(KeyHash.NAME)
             .setOutOfTouch(outOfTouch)
-            .setOneProcess(oneProcess)
-            .setReadsCompactBatches(readsCompactBatches);
+            .setOneProcess(oneProcess);
     for (int shard = 0; shard < servers.length; shard++) {
       if (servers[shard] != null && !dropped.contains(shard)) {
         topology.addShards(
-            ShardMember.newBuilder().setId(id(shard)).setAddress(address(shard)).setWeight(1));
+            ShardMember.newBuilder()
+                .setVersion(version)
+                .setId(id(shard))
+                .setAddress(address(shard))
+                .setWeight(1));
       }
     }
     for (int range = 0; range < rangeCount; range++) {

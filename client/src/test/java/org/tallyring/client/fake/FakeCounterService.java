@@ -12,6 +12,7 @@ import org.tallyring.client.fake.FakeLedger.Row;
 import org.tallyring.client.fake.FakeLedger.Verdict;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
+import org.tallyring.proto.recording.BatchExpander;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -62,6 +63,11 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
       @Override
       public void onNext(RecordStreamRequest request) {
+        receive(request.toBuilder().clearTogether().build());
+        request.getTogetherList().forEach(this::receive);
+      }
+
+      private void receive(RecordStreamRequest request) {
         cluster.received(shard);
         if (cluster.isPaused(shard)) {
           return;
@@ -235,7 +241,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
   private RecordStreamResponse process(RecordStreamRequest request) {
     synchronized (cluster) {
-      RecordBatch batch = request.getBatch();
+      RecordBatch batch = BatchExpander.of(request.getBatch());
       if (!cluster.owns(shard, batch.getRangeId())) {
         Map<String, String> metadata =
             cluster.hints ? cluster.ownerOf(batch.getRangeId()) : Map.of();

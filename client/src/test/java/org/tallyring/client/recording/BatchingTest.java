@@ -159,7 +159,7 @@ final class BatchingTest {
       Set<Long> sendTimes = new HashSet<>();
       AtomicInteger rows = new AtomicInteger();
       // Shards that respond at the same instant would keep the callers together without rounds.
-      Random delays = new Random(2);
+      Random delays = new Random(1);
       slow.cluster.delays(
           () -> {
             sendTimes.add(slow.loop.nanoTime());

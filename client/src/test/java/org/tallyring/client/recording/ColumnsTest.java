@@ -15,6 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.Increment;
+import org.tallyring.proto.recording.BatchExpander;
 import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.RecordBatch;
 
@@ -137,7 +138,7 @@ final class ColumnsTest {
     append(columns, Increment.builder("clicks", "c").label("country", "FR").build());
     append(columns, Increment.builder("clicks", "d").label("country", "DE").build());
 
-    RecordBatch message = message(columns, "shop", 0, 1);
+    RecordBatch message = BatchExpander.of(message(columns));
     assertThat(message.getLabelSetsList())
         .extracting(LabelSet::getLabelsMap)
         .containsExactly(Map.of("country", "DE"), Map.of("country", "FR"));
@@ -151,7 +152,7 @@ final class ColumnsTest {
     BitSet first = new BitSet();
     first.set(0, 3);
     Columns rest = columns.without(first);
-    assertThat(message(rest, "shop", 0, 1).getLabelSets(0).getLabelsMap())
+    assertThat(BatchExpander.of(message(rest)).getLabelSets(0).getLabelsMap())
         .containsEntry("country", "DE");
   }
 
@@ -165,7 +166,7 @@ final class ColumnsTest {
     columns.appendWithSharedKey(1, "clicks", 1, Row.UNTIMED, null);
     columns.setLabels(Labels.NONE.with("country", "FR"));
 
-    RecordBatch compact = message(columns, true);
+    RecordBatch compact = message(columns);
     assertThat(compact.getKeys().toStringUtf8()).isEqualTo("long-keyb");
     assertThat(compact.getKeyLengthsList()).containsExactly(8, 1, 0, 0);
     assertThat(compact.getKeyRowsList()).containsExactly(0, 1);
@@ -175,7 +176,7 @@ final class ColumnsTest {
     assertThat(compact.getLabelSetIndexesList()).containsExactly(1, 0, 2, 3);
     assertThat(compact.getLabelSetsList()).isEmpty();
 
-    RecordBatch plain = message(columns, false);
+    RecordBatch plain = BatchExpander.of(compact);
     assertThat(plain.getKeys().toStringUtf8()).isEqualTo("long-keyblong-keyb");
     assertThat(plain.getKeyLengthsList()).containsExactly(8, 1, 8, 1);
     assertThat(plain.getKeyRowsList()).isEmpty();
@@ -196,8 +197,7 @@ final class ColumnsTest {
 
     BitSet first = new BitSet();
     first.set(0);
-    assertThat(message(columns.without(first), true).getKeys().toStringUtf8())
-        .isEqualTo("blong-keyb");
+    assertThat(message(columns.without(first)).getKeys().toStringUtf8()).isEqualTo("blong-keyb");
   }
 
   @Test
@@ -208,24 +208,20 @@ final class ColumnsTest {
       columns.appendWithSharedKey(0, "clicks", 1, Row.UNTIMED, null);
       columns.setLabels(Labels.NONE.with(name, "x"));
     }
-    assertThat(message(columns, true)).isEqualTo(message(columns, false));
+    assertThat(message(columns).getLabelSetsList()).hasSize(5);
+    assertThat(message(columns).getKeyRowsList()).containsExactly(0, 0, 0, 0, 0);
   }
 
-  private static RecordBatch message(Columns columns, boolean compact) {
-    return message(columns, "shop", 0, 1, compact);
-  }
-
-  private static RecordBatch message(
-      Columns columns, String namespace, int rangeId, long sequence) {
-    return message(columns, namespace, rangeId, sequence, false);
+  private static RecordBatch message(Columns columns) {
+    return message(columns, "shop", 0, 1);
   }
 
   /** Encodes the columns and parses them with the generated protobuf parser. */
   private static RecordBatch message(
-      Columns columns, String namespace, int rangeId, long sequence, boolean compact) {
+      Columns columns, String namespace, int rangeId, long sequence) {
     try {
       return RecordBatch.parseFrom(
-          columns.encode(namespace, rangeId, sequence, false, 0, compact, new CountedPositions()));
+          columns.encode(namespace, rangeId, sequence, false, 0, new CountedPositions()));
     } catch (InvalidProtocolBufferException damaged) {
       throw new AssertionError(damaged);
     }

@@ -71,7 +71,7 @@ class IntakeMergingTest {
     // As after the rejection of another row.
     Columns columns = sealed.get(0).columns.without(new BitSet());
     RecordBatch batch =
-        RecordBatch.parseFrom(columns.encode("n", 0, 1, false, 0, false, new CountedPositions()));
+        RecordBatch.parseFrom(columns.encode("n", 0, 1, false, 0, new CountedPositions()));
     assertThat(columns.increments()).isEqualTo(values.length);
     assertThat(batch.getRepeatsList()).isSubsetOf(1);
     return batch.getValuesList();

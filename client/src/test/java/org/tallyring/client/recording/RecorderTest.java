@@ -68,34 +68,6 @@ final class RecorderTest {
   }
 
   @Test
-  void batchesAreCompactOnlyWhileEveryShardReadsThem() {
-    List<Boolean> compact = new ArrayList<>();
-    harness.cluster.faults(
-        request -> {
-          compact.add(request.getBatch().getLabelSetsCount() == 0);
-          return Fault.NONE;
-        });
-    for (boolean read : new boolean[] {false, true, false}) {
-      harness.cluster.readsCompactBatches(read);
-      harness.cluster.publish();
-      harness.loop.runAll();
-      harness.recorder.record(
-          new Row(
-              "clicks",
-              new byte[] {'a'},
-              Row.NO_USER,
-              1,
-              null,
-              Row.UNTIMED,
-              null,
-              Labels.NONE.with("country", "DE")));
-      harness.advance(Duration.ofMillis(50));
-    }
-    assertThat(compact).containsExactly(false, true, false);
-    assertThat(harness.cluster.rows()).hasSize(3);
-  }
-
-  @Test
   void shardsOfOneProcessShareOneStream() {
     try (RecorderHarness three = new RecorderHarness(8, 3)) {
       three.cluster.inOneProcess();

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.fake.FakeLedger;
@@ -29,7 +30,7 @@ final class RestoredClusterTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"second, 1", "second, 2", "second, 8", "'', 2", "'', 8"})
+  @CsvSource({"second, 1", "second, 2", "second, 8"})
   void resendsOnlyWhatCannotHaveCounted(String id, int ranges) {
     harness.cluster.faults(request -> Fault.ANSWER_LOST);
     CompletableFuture<RecordResult> unanswered = harness.record("a", 1);
@@ -108,10 +109,10 @@ final class RestoredClusterTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"first, 1", "first, 2", "'', 1"})
-  void aLaggingServerIsNoRestore(String id, int movedRanges) {
+  @ValueSource(ints = {1, 2})
+  void aLaggingServerIsNoRestore(int movedRanges) {
     read(0);
-    Topology lagging = harness.cluster.message().toBuilder().setClusterId(id).build();
+    Topology lagging = harness.cluster.message();
     for (int range = 0; range < movedRanges; range++) {
       harness.cluster.move(range, 0);
     }

@@ -3,6 +3,7 @@ package org.tallyring.client.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.ManualLoop;
@@ -28,6 +29,22 @@ final class ClusterTopologyTest {
   @Test
   void rejectsAnUnknownHashFunction() {
     assertRejected(cluster.message().toBuilder().setHashName("murmur3").build(), "hash_name");
+  }
+
+  @Test
+  void rejectsAClusterOnlyIfNoShardIsOfASupportedRelease() {
+    cluster.start(0);
+    cluster.start(1);
+    cluster.version("0.8.0");
+    Topology.Builder topology = cluster.message().toBuilder();
+    cluster.close();
+    assertRejected(topology.build(), "a release before 0.9.0");
+
+    for (String supported : List.of("0.9.0", "0.10.0-SNAPSHOT", "1.0.0", "")) {
+      topology.getShardsBuilder(1).setVersion(supported);
+      assertThat(ClusterTopology.of(topology.build()).shards()).hasSize(2);
+    }
+    assertRejected(topology.clearClusterId().build(), "a release before 0.9.0");
   }
 
   @Test

@@ -91,9 +91,7 @@ public final class ErrorAdvice {
     if (!advice.isEmpty()) {
       return ConnectorException.failed(description + "; " + advice, failure);
     }
-    // Before 0.8.0, a secured aggregator rejects an unknown method as an unknown REST route.
-    boolean unknown = description.contains("a route that this server allows");
-    return switch (unknown ? Status.Code.UNIMPLEMENTED : status.getCode()) {
+    return switch (status.getCode()) {
       case INVALID_ARGUMENT -> ConnectorException.invalid(description);
       case DEADLINE_EXCEEDED ->
           ConnectorException.failed(

@@ -28,6 +28,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.channel.ChannelCache;
+import org.tallyring.proto.channel.ReleaseCheck;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -71,6 +72,8 @@ public final class ServerConnection implements AutoCloseable {
 
   /** False while a call uses gRPC-Web, and permanently once one has failed there. */
   private final AtomicBoolean grpcWebAvailable = new AtomicBoolean(true);
+
+  private volatile boolean releaseChecked;
 
   private ServerConnection(
       HostPort server,
@@ -155,12 +158,30 @@ public final class ServerConnection implements AutoCloseable {
     return call(AdminServiceGrpc.newBlockingStub(channel), rpc);
   }
 
-  /** Reads the topology through {@link #call}. */
+  /**
+   * Reads the topology through {@link #call}.
+   *
+   * @throws ConnectorException also if the cluster's release is too old
+   */
   public Topology topology() {
-    return call(
-            TopologyServiceGrpc.newBlockingStub(channel),
-            stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
-        .getTopology();
+    Topology topology =
+        call(
+                TopologyServiceGrpc.newBlockingStub(channel),
+                stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
+            .getTopology();
+    String outdated = ReleaseCheck.violation(topology);
+    if (outdated != null) {
+      throw ConnectorException.failed(server + ": " + outdated);
+    }
+    releaseChecked = true;
+    return topology;
+  }
+
+  /** Fails if the cluster's release is too old. Makes at most one call per connection. */
+  public void requireSupportedRelease() {
+    if (!releaseChecked) {
+      topology();
+    }
   }
 
   /** Reads the definition of a namespace through {@link #call}. */

@@ -61,10 +61,6 @@ public final class ScanMerge {
   public void add(
       ScanResponse part, List<RangeVersion> ranges, long asOfMillis, List<ScanGroup> partGroups) {
     merged
-        .setScanVersion(
-            merged.getRangesCount() == 0
-                ? part.getScanVersion()
-                : Math.min(merged.getScanVersion(), part.getScanVersion()))
         .setAsOfMillis(
             merged.getRangesCount() == 0
                 ? asOfMillis

@@ -56,8 +56,7 @@ public final class PageTokens {
    */
   public static PageCursor read(QueryPlan plan, int rangeCount) {
     PageCursor cursor = decode(plan.request().getPageToken()).orElseThrow(() -> invalid("damaged"));
-    // A cursor without a range count fails the next check, because a restore changes the uid.
-    if (cursor.getRangeCount() != 0 && cursor.getRangeCount() != rangeCount) {
+    if (cursor.getRangeCount() != rangeCount) {
       throw invalid("of a cluster with " + cursor.getRangeCount() + " ranges");
     }
     if (cursor.getQueryHash() != hash(plan)) {

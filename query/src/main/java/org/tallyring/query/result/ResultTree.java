@@ -105,12 +105,6 @@ public final class ResultTree {
     }
     if (RequestChecks.isPaged(plan.request())) {
       response.setNextPageToken(tree.nextPageToken(root));
-      if (!plan.isOneRanking()
-          && !cursor.getPinnedGroups()
-          && !response.getNextPageToken().isEmpty()) {
-        response.addNotes(
-            "until all servers run 0.8.0, later pages can skip or repeat a label value whose count changes");
-      }
     }
     if (tree.mistakesValueForKey(root)) {
       response.addNotes(

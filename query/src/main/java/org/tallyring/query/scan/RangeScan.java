@@ -39,9 +39,6 @@ import org.tallyring.proto.window.Intervals;
  */
 public final class RangeScan {
 
-  /** See {@code ScanResponse.scan_version}. */
-  public static final int VERSION = 1;
-
   private final Scan scan;
   private final ScanPlan plan;
   private final RangeCounts counts;
@@ -50,7 +47,7 @@ public final class RangeScan {
   private final boolean @Nullable [] matching;
   private final List<ColumnReader> readers;
   private final ScanLimits limits = new ScanLimits();
-  private final ScanResponse.Builder response = ScanResponse.newBuilder().setScanVersion(VERSION);
+  private final ScanResponse.Builder response = ScanResponse.newBuilder();
 
   /**
    * Prepares a scan.

@@ -13,6 +13,7 @@ final class PageTokensTest {
   private static final PageCursor CURSOR =
       PageCursor.newBuilder()
           .setQueryHash(PageTokens.hash(Fixtures.plan("page_size=5")))
+          .setRangeCount(8)
           .setRows(5)
           .build();
   private static final String TOKEN = PageTokens.of(CURSOR);

@@ -173,7 +173,7 @@ public final class BatchResponses {
   /**
    * Rejects a batch because the disks are full. A producer would take that as proof that the batch
    * has not counted, although a delayed attempt could still be admitted. So a batch that is in
-   * doubt gets a status that clients of every release retry.
+   * doubt gets a status that clients retry.
    */
   public static RecordStreamResponse.Builder diskFull(DiskShortage shortage, Submission batch) {
     return refused(

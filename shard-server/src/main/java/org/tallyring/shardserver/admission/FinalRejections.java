@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.BatchMarks;
 import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
@@ -101,7 +101,7 @@ final class FinalRejections {
   /** Names the rejected increments of a request, because a retry may put them in other rows. */
   private RecordStreamResponse withIncrements(RecordStreamResponse response, ReceivedBatch batch) {
     try {
-      RecordBatch parsed = RecordBatch.parseFrom(batch.bytes());
+      BatchMarks parsed = BatchMarks.parseFrom(batch.bytes());
       List<Integer> indexes = parsed.getIncrementIndexesList();
       RecordStreamResponse.Builder named = response.toBuilder();
       if (!indexes.isEmpty()) {

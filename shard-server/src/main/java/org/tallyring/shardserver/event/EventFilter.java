@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.event;
 
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -69,11 +68,11 @@ public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate
 
   /** Reads the filter of {@link #toRequest}. */
   public static EventFilter of(WatchRangeEventsRequest request) {
-    List<EventKind> kinds = new ArrayList<>(request.getKindsList());
-    if (request.getNewLevels()) {
-      kinds.add(EventKind.EVENT_KIND_THRESHOLD_NEW_LEVEL);
-    }
-    return of(request.getNamespace(), kinds, request.getHitSampleRate(), request.getKept());
+    return of(
+        request.getNamespace(),
+        request.getKindsList(),
+        request.getHitSampleRate(),
+        request.getKept());
   }
 
   WatchRangeEventsRequest.Builder toRequest() {

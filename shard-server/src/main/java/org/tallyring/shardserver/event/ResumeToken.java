@@ -4,17 +4,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.StatusRuntimeException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.EventPosition;
 import org.tallyring.proto.internal.v1.EventPositions;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -48,17 +45,20 @@ public final class ResumeToken {
             .setOffsets(ByteString.copyFrom(offsets.toByteArray())));
   }
 
-  private static List<EventPosition> unpack(EventPositions content) {
+  private static Map<Integer, Long> unpack(EventPositions content) {
     int width = content.getOffsetBits();
     if (width < 0 || width >= Long.SIZE) {
       throw damaged();
     }
     BitSet offsets = BitSet.valueOf(content.getOffsets().toByteArray());
-    List<EventPosition> positions = new ArrayList<>();
+    Map<Integer, Long> positions = new TreeMap<>();
     for (int id = 0; id < content.getRangeCount(); id++) {
       long[] offset = offsets.get(id * width, (id + 1) * width).toLongArray();
       long number = content.getBase() + (offset.length == 0 ? 0 : offset[0]);
-      positions.add(EventPosition.newBuilder().setRangeId(id).setNumber(number).build());
+      if (number < 0) {
+        throw damaged();
+      }
+      positions.put(id, number);
     }
     return positions;
   }
@@ -89,22 +89,12 @@ public final class ResumeToken {
               + cluster
               + ")");
     }
-    int issuedFor = Math.max(content.getRangeCount(), content.getPositionsCount());
-    if (issuedFor != rangeCount) {
+    if (content.getRangeCount() != rangeCount) {
       throw bad(
           "issued for %s ranges, but the cluster has %s. Watch again without a token"
-              .formatted(issuedFor, rangeCount));
+              .formatted(content.getRangeCount(), rangeCount));
     }
-    Map<Integer, Long> positions = new TreeMap<>();
-    for (EventPosition position :
-        content.getPositionsCount() == 0 ? unpack(content) : content.getPositionsList()) {
-      if (Integer.compareUnsigned(position.getRangeId(), rangeCount) >= 0
-          || position.getNumber() < 0) {
-        throw bad("issued by another cluster (expected: a token of this cluster)");
-      }
-      positions.put(position.getRangeId(), position.getNumber());
-    }
-    return positions;
+    return unpack(content);
   }
 
   private static EventPositions content(String token) {

@@ -79,11 +79,8 @@ final class TopologyMessages {
 
   /** A drain request is visible before the shard reports that it is draining. */
   private static MemberState state(Member member, Set<String> draining) {
-    if (draining.contains(member.getId())) {
-      return MemberState.MEMBER_STATE_DRAINING;
-    }
-    return member.getState() == MemberState.MEMBER_STATE_UNSPECIFIED
-        ? MemberState.MEMBER_STATE_ACTIVE
+    return draining.contains(member.getId())
+        ? MemberState.MEMBER_STATE_DRAINING
         : member.getState();
   }
 

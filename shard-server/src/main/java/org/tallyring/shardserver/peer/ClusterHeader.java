@@ -10,8 +10,7 @@ import io.grpc.stub.MetadataUtils;
 
 /**
  * Rejects the calls of another cluster's shards, which reach this one if it has taken over the
- * address of their peer. To them, that peer stays unreachable. Shards before 0.9.0 send no id, and
- * check none.
+ * address of their peer. To them, that peer stays unreachable. Clients send no id.
  *
  * @param clusterId the id of this shard's cluster
  */

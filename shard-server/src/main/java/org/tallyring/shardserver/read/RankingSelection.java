@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.read;
 
+import io.grpc.Status;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -7,8 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.RankingId;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
 import org.tallyring.topology.window.Elapsed;
@@ -27,7 +30,6 @@ final class RankingSelection {
   private final InstantSource clock;
   private final IntSupplier namespaceCount;
   private final Map<RankingKey, Long> selectedAtMillis = new HashMap<>();
-  private long allSelectedAtMillis = Elapsed.LONG_AGO;
 
   RankingSelection(IntSupplier namespaceCount, InstantSource clock) {
     this.clock = clock;
@@ -36,10 +38,13 @@ final class RankingSelection {
 
   /** Adds the selection of a request, and returns the rankings to publish; null for all. */
   synchronized @Nullable Set<RankingKey> renew(CollectTopKRequest request) {
-    long nowMillis = clock.millis();
     if (!request.getSelective()) {
-      allSelectedAtMillis = nowMillis;
+      throw Errors.of(
+          Status.Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "the aggregator is too old for this shard. Upgrade it");
     }
+    long nowMillis = clock.millis();
     for (RankingId id : request.getSelectedList()) {
       Windows.level(id.getWindow())
           .filter(WindowLevel::isWindow)
@@ -48,7 +53,6 @@ final class RankingSelection {
     }
     selectedAtMillis.values().removeIf(at -> Elapsed.atLeast(LIFETIME.toMillis(), at, nowMillis));
     return namespaceCount.getAsInt() > RankingPublisher.MAX_EAGER_NAMESPACES
-            && Elapsed.atLeast(LIFETIME.toMillis(), allSelectedAtMillis, nowMillis)
         ? Set.copyOf(selectedAtMillis.keySet())
         : null;
   }

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.snapshot;
 
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -63,7 +62,7 @@ public final class AbandonedSnapshots {
             && creator != 0
             && !incarnations(watch.view()).contains(creator)) {
           log.info("snapshot {}: its creator has stopped; deleting it", snapshot.getName());
-          snapshots.discard(snapshot, List.of());
+          snapshots.discard(snapshot);
         }
       }
     } catch (RuntimeException e) {

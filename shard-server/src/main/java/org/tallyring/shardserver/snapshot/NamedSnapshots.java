@@ -40,9 +40,9 @@ import org.tallyring.topology.name.NameRules;
  * complete. An incomplete snapshot is never read. It is deleted with its ledgers when it fails,
  * when its creator dies ({@link AbandonedSnapshots}), or when another snapshot takes its name.
  *
- * <p>Names are unique within a namespace. A record is stored under its plain name, where earlier
- * releases look for it, unless another namespace has that; then under {@code NAMESPACE:NAME}. No
- * response shows which, because that would reveal the other namespace's snapshot.
+ * <p>Names are unique within a namespace. A record is stored under its plain name, unless another
+ * namespace has that; then under {@code NAMESPACE:NAME}. No response shows which, because that
+ * would reveal the other namespace's snapshot.
  */
 public final class NamedSnapshots {
 
@@ -269,16 +269,10 @@ public final class NamedSnapshots {
     }
   }
 
-  /**
-   * Deletes a claimed snapshot, unless it was completed although the response was lost.
-   *
-   * @param parts those stored so far; owners of earlier releases do not list their ledgers
-   */
-  void discard(NamedSnapshot claimed, List<NamedSnapshotPart> parts) {
+  /** Deletes a claimed snapshot, unless it was completed although the response was lost. */
+  void discard(NamedSnapshot claimed) {
     try {
-      if (delete(claimed, /* evenIfComplete= */ false)) {
-        deleteLedgers(claimed.toBuilder().addAllParts(parts).build());
-      }
+      delete(claimed, /* evenIfComplete= */ false);
     } catch (RuntimeException e) {
       logCleanupFailure(claimed.getName(), e);
     }
@@ -289,21 +283,19 @@ public final class NamedSnapshots {
     delete(single(name, matching(name)).value(), /* evenIfComplete= */ true);
   }
 
-  /** Returns whether the snapshot is gone. */
-  private boolean delete(NamedSnapshot snapshot, boolean evenIfComplete) {
+  private void delete(NamedSnapshot snapshot, boolean evenIfComplete) {
     String key = snapshot.getName();
     for (Versioned<NamedSnapshot> stored = read(key);
         isSame(stored, snapshot);
         stored = read(key)) {
       if (stored.value().getComplete() && !evenIfComplete) {
-        return false;
+        return;
       }
       if (succeeds(store.delete(stored), () -> !isSame(read(key), snapshot))) {
         deleteLedgers(stored.value());
-        break;
+        return;
       }
     }
-    return true;
   }
 
   private void deleteLedgers(NamedSnapshot snapshot) {

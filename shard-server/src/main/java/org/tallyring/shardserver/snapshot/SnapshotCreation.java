@@ -99,7 +99,7 @@ public final class SnapshotCreation {
       announce(NamedSnapshots.info(done));
       progress.accept(progress(ordered.size()).setSnapshot(NamedSnapshots.info(done)).build());
     } catch (RuntimeException e) {
-      snapshots.discard(claimed, parts);
+      snapshots.discard(claimed);
       throw e;
     }
   }

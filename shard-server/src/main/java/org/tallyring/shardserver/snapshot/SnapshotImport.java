@@ -146,7 +146,7 @@ final class SnapshotImport {
       if (open != null) {
         open.abandon();
       }
-      snapshots.discard(begun, parts);
+      snapshots.discard(begun);
     }
   }
 

@@ -315,7 +315,6 @@ final class ScanRun {
               .map(
                   found ->
                       ScanResponse.newBuilder()
-                          .setScanVersion(RangeScan.VERSION)
                           .addRanges(version(range))
                           .setAsOfMillis(shard.clock.millis())
                           .addGroups(ScanGroup.newBuilder().addAllRows(found))

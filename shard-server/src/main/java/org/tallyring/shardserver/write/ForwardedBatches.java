@@ -38,7 +38,6 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   private final List<RecordForwardedResponse> outbound = new ArrayList<>();
   private int outboundBytes;
-  private volatile boolean canCoalesce;
   private int inFlight;
   private boolean ending;
   private boolean ended;
@@ -60,9 +59,6 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   @Override
   public void onNext(RecordForwardedRequest request) {
-    if (request.getTogetherCount() > 0) {
-      canCoalesce = true;
-    }
     Loop.together(
         request.getSerializedSize(),
         () -> {
@@ -109,9 +105,7 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
     outboundBytes += response.getSerializedSize();
     outbound.add(
         RecordForwardedResponse.newBuilder().setNumber(number).setResponse(response).build());
-    if (!canCoalesce) {
-      flush();
-    } else if (outbound.size() == 1) {
+    if (outbound.size() == 1) {
       Loop.atEndOfTurn(() -> context.execute(this::flush));
     }
     endIfDrained();

@@ -217,7 +217,6 @@ final class ForwardingStream {
     private final Departure departure = new Departure();
     private final List<RecordForwardedRequest> coalesced = new ArrayList<>();
     private int coalescedBytes;
-    private boolean canCoalesce;
 
     @SuppressWarnings("NullAway.Init")
     private ClientCallStreamObserver<RecordForwardedRequest> call;
@@ -228,9 +227,7 @@ final class ForwardingStream {
       }
       coalesced.add(request);
       coalescedBytes += request.getSerializedSize();
-      if (!canCoalesce) {
-        flush();
-      } else if (coalesced.size() == 1) {
+      if (coalesced.size() == 1) {
         Loop.atEndOfTurn(() -> context.execute(this::flush));
       }
     }
@@ -255,7 +252,6 @@ final class ForwardingStream {
     public void onNext(RecordForwardedResponse response) {
       context.execute(
           () -> {
-            canCoalesce |= response.getTakesTogether();
             onResponse(response);
             response.getTogetherList().forEach(ForwardingStream.this::onResponse);
           });

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
@@ -131,7 +132,7 @@ final class RecordRound {
         RequestIdentity.firstSequence(call.request().getSequence())
             + (counted.contains(first.part().other()) ? 1 : 0);
     ReceivedBatch batch = (lookup ? first.lookup() : first.batch()).withSequence(sequence);
-    return attempt(first, batch, call.request().getResent())
+    return attempt(first, batch, Marks.isResent(call.request()))
         .exceptionally(failure -> PartResult.unknown(Calls.toStatus(failure)))
         .thenCompose(
             result -> {

@@ -9,11 +9,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.tallyring.proto.internal.v1.BatchMarks;
 import org.tallyring.proto.internal.v1.RequestContext;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.EventLabels;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.LabelSet;
@@ -55,6 +57,8 @@ final class RowBatches {
           RecordBatch.newBuilder()
               .setNamespace(batch.namespace())
               .setRangeId(batch.rangeId())
+              .build(),
+          BatchMarks.newBuilder()
               .setBlind(batch.blind())
               .setRequestFingerprint(batch.requestFingerprint())
               .setOtherRequestFingerprint(batch.otherRequestFingerprint())
@@ -195,11 +199,8 @@ final class RowBatches {
           RecordBatch.newBuilder()
               .setNamespace(namespace.getName())
               .setReturnCounts(request.getReturnCounts())
-              .setBlind(request.getBlind())
               .setRangeId(part.rangeId)
               .setSequence(sequence)
-              .setRequestFingerprint(call.fingerprint())
-              .setOtherRequestFingerprint(call.otherFingerprint())
               .setRejectionIsFinal(request.getPartial());
       if (part.timed) {
         batch.setBaseTimeMillis(nowMillis);
@@ -261,6 +262,11 @@ final class RowBatches {
 
     RangeBatch build() {
       Collections.sort(increments);
+      BatchMarks.Builder marks =
+          BatchMarks.newBuilder()
+              .setBlind(Marks.isBlind(request))
+              .setRequestFingerprint(call.fingerprint())
+              .setOtherRequestFingerprint(call.otherFingerprint());
       if (call.fingerprint() != 0) {
         RequestContext.Builder context =
             RequestContexts.describe(
@@ -268,10 +274,10 @@ final class RowBatches {
         if (parts.containsKey(part.other())) {
           context.setTimed(part.timed);
         }
-        batch.setRequestContext(context.build().toByteString());
+        marks.setRequestContext(context.build().toByteString());
       }
       if (request.getPartial() && call.fingerprint() != 0) {
-        batch.addAllIncrementIndexes(rows);
+        marks.addAllIncrementIndexes(rows);
       }
       batch.addAllQuotas(quotas.keySet());
       if (quotas.isEmpty()) {
@@ -308,7 +314,7 @@ final class RowBatches {
             Namespaces.metric(namespace, name).map(Decimals::conversion).orElse(0));
       }
       batch.addAllMetrics(metrics.keySet()).setKeys(ByteString.copyFrom(keys.toByteArray()));
-      return new RangeBatch(part, ReceivedBatch.of(batch.build()), increments, rows);
+      return new RangeBatch(part, ReceivedBatch.of(batch.build(), marks.build()), increments, rows);
     }
   }
 
@@ -316,7 +322,7 @@ final class RowBatches {
    * Maps an id that is too long to be binary as REST maps a string. The validation rejects what is
    * neither.
    */
-  private static ByteString binaryId(ByteString id) {
+  static ByteString binaryId(ByteString id) {
     byte[] parsed =
         id.size() > EventIdRules.MAX_LENGTH && id.isValidUtf8()
             ? EventIdRules.parse(id.toStringUtf8())

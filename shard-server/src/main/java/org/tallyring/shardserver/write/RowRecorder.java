@@ -88,7 +88,8 @@ public final class RowRecorder {
   }
 
   /** Records the rows of a request and reports their outcomes. */
-  public CompletableFuture<RecordResponse> record(RecordRequest request, Sender sender) {
+  public CompletableFuture<RecordResponse> record(RecordRequest received, Sender sender) {
+    RecordRequest request = withBinaryId(received);
     if (sender.hasLeft()) {
       throw notSent(request, Errors.fromProto(BatchResponses.senderLeft().getError()));
     }
@@ -111,6 +112,13 @@ public final class RowRecorder {
             });
   }
 
+  /** Maps a request id in text form as an event id is mapped, so a UUID is the same as in REST. */
+  private static RecordRequest withBinaryId(RecordRequest request) {
+    return request.getRequestId().size() <= REQUEST_ID_BYTES
+        ? request
+        : request.toBuilder().setRequestId(RowBatches.binaryId(request.getRequestId())).build();
+  }
+
   /** Checks a request as a whole, and finds its namespace. */
   private CompletableFuture<NamespaceDefinition> namespaceOf(RecordRequest request) {
     int count = request.getIncrementsCount();
@@ -125,7 +133,9 @@ public final class RowRecorder {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_SESSION,
           "request_id",
-          "request_id: " + requestId.size() + " bytes (expected: 16, or none)");
+          "request_id: "
+              + requestId.size()
+              + " bytes (expected: 16 bytes, 17 to 128 bytes of text such as a UUID, or none)");
     }
     long sequence = request.getSequence();
     if (sequence < 0 || sequence > (requestId.isEmpty() ? 0 : MAX_SEQUENCE)) {

@@ -17,6 +17,7 @@ import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.recording.QuotaText;
 import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.Amount;
@@ -184,7 +185,7 @@ final class RowUnits {
         }
         empty.add(row);
       }
-      return increment.toBuilder().setLimited(converted);
+      return increment.toBuilder().setDelta(0).setLimited(converted);
     }
     if (increment.getDecimalDelta().isEmpty()
         && !(request.getMajorUnits() && metric.getScale() > 0)) {
@@ -208,7 +209,7 @@ final class RowUnits {
     byte[] key = increment.getKey().toByteArray();
     String badKey = KeyRules.violation(key, 0, key.length);
     RowViolation badQuota = QuotaRules.violation(row, quota, metric, namespace, now);
-    if (request.getBlind()) {
+    if (Marks.isBlind(request)) {
       throw rejected(
           ErrorReason.ERROR_REASON_NOT_PERMITTED,
           "a quota reveals counts, so it needs the role write");
@@ -257,14 +258,6 @@ final class RowUnits {
           "delta",
           "ambiguous",
           "a metric with one of delta, limited and value; or only amounts");
-    }
-    if (increment.hasLimited() && !increment.hasDelta()) {
-      throw invalid(
-          ErrorReason.ERROR_REASON_BAD_DELTA,
-          row,
-          "delta",
-          "unset",
-          "0 together with limited, so that an older shard rejects the increment");
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
@@ -48,7 +49,7 @@ record UnchangedCounts(
   /** Reads one metric at a time, because the outcomes are not thread-safe. */
   CompletableFuture<Void> addTo(RecordCall call) {
     CompletableFuture<Void> done = addQuotas(call);
-    if (!call.request().getReturnCounts() || call.request().getBlind()) {
+    if (!call.request().getReturnCounts() || Marks.isBlind(call.request())) {
       return done;
     }
     ListMultimap<String, Integer> byMetric = ArrayListMultimap.create();

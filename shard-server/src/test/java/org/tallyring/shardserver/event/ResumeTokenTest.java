@@ -17,9 +17,6 @@ final class ResumeTokenTest {
 
   private static final Map<Integer, Long> POSITIONS = Map.of(0, 5L, 1, 7L);
 
-  /** Those positions in the encoding of 0.4.0. */
-  private static final String RELEASED = "wWS-iQoEbWFpbhICEAUSBAgBEAc";
-
   @ParameterizedTest
   @CsvSource({"1,1", "4096,1", "4096,4000000", "2048,10000000000000"})
   void aTokenLeavesRoomForOtherHeaders(int ranges, long spread) {
@@ -35,13 +32,12 @@ final class ResumeTokenTest {
   }
 
   @Test
-  void everyEncodingIsValidOnlyForItsRangeCount() {
-    for (String token : List.of(RELEASED, ResumeToken.of("main", POSITIONS))) {
-      assertThat(ResumeToken.positions("main", 2, token)).isEqualTo(POSITIONS);
-      for (int ranges : List.of(1, 4)) {
-        assertThatThrownBy(() -> ResumeToken.positions("main", ranges, token))
-            .hasMessageContaining("issued for 2 ranges, but the cluster has " + ranges);
-      }
+  void aTokenIsValidOnlyForItsRangeCount() {
+    String token = ResumeToken.of("main", POSITIONS);
+    assertThat(ResumeToken.positions("main", 2, token)).isEqualTo(POSITIONS);
+    for (int ranges : List.of(1, 4)) {
+      assertThatThrownBy(() -> ResumeToken.positions("main", ranges, token))
+          .hasMessageContaining("issued for 2 ranges, but the cluster has " + ranges);
     }
   }
 }

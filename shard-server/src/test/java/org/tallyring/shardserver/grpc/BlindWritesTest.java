@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -47,18 +48,21 @@ final class BlindWritesTest {
                 .setMetric(MetricDefinition.newBuilder().setName("stock").setMinimum(0))
                 .build());
     cluster.tell();
-    record(request(COUNTED, "stock", SECRET).setBlind(false));
+    send(request(COUNTED, "stock", SECRET).build());
   }
 
   private static RecordRequest.Builder request(ByteString key, String metric, long delta) {
     return RecordRequest.newBuilder()
-        .setBlind(true)
         .setOutcomesByRow(true)
         .addIncrements(Increment.newBuilder().setKey(key).setMetric(metric).setDelta(delta));
   }
 
   private RecordResponse record(RecordRequest.Builder request) {
-    return CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(request.build());
+    return send(Marks.blind(request.build()));
+  }
+
+  private RecordResponse send(RecordRequest request) {
+    return CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(request);
   }
 
   private List<RecordResponse> writesThatRead(ByteString key, boolean partial) {
@@ -107,20 +111,21 @@ final class BlindWritesTest {
             request(EMPTY, "stock", SECRET)
                 .setRequestId(ShardCluster.session(2))
                 .setReturnCounts(true))) {
-      assertThat(record(request.setPartial(true).setBlind(false)).toString()).contains("" + SECRET);
-      assertThat(record(request.setBlind(true)).toString()).doesNotContain("" + SECRET);
+      assertThat(send(request.setPartial(true).build()).toString()).contains("" + SECRET);
+      assertThat(record(request).toString()).doesNotContain("" + SECRET);
     }
   }
 
   /** The sum of the powers of two that a key accepts in descending order, as in a binary search. */
   private long room(ByteString key, boolean blind) {
-    RecordRequest.Builder request = RecordRequest.newBuilder().setPartial(true).setBlind(blind);
+    RecordRequest.Builder request = RecordRequest.newBuilder().setPartial(true);
     for (long delta = 1L << 62; delta > 0; delta /= 2) {
       request.addIncrements(request(key, "stock", delta).getIncrements(0));
     }
-    return record(request).getOutcomesList().stream()
-        .mapToLong(outcome -> outcome == RowOutcome.ROW_OUTCOME_APPLIED ? 1 : 0)
-        .reduce(0, (sum, bit) -> 2 * sum + bit);
+    return (blind ? record(request) : send(request.build()))
+        .getOutcomesList().stream()
+            .mapToLong(outcome -> outcome == RowOutcome.ROW_OUTCOME_APPLIED ? 1 : 0)
+            .reduce(0, (sum, bit) -> 2 * sum + bit);
   }
 
   @Test

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -186,7 +187,7 @@ final class MetricOptionsTest {
                     alone.clone().setRequestId(ShardCluster.session(1)).setPartial(true).build())
                 .getCountsList())
         .containsExactly(count);
-    assertThat(counters.record(alone.clone().setBlind(true).build()).getCountsList())
+    assertThat(counters.record(Marks.blind(alone.build())).getCountsList())
         .noneMatch(RowCount::hasCount);
 
     cluster.drop(ShardCluster.SECOND);

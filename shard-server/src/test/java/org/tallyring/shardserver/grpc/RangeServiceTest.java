@@ -103,7 +103,8 @@ final class RangeServiceTest {
 
   @Test
   void aCollectorGetsEveryRangeServedHereAndRankingsOnlyOnce() {
-    CollectTopKResponse first = ranges.collectTopK(CollectTopKRequest.getDefaultInstance());
+    CollectTopKResponse first =
+        ranges.collectTopK(CollectTopKRequest.newBuilder().setSelective(true).build());
     assertThat(first.getShardId()).isEqualTo(FIRST);
     List<RangeVersion> versions =
         first.getRangesList().stream().map(CollectedRange::getVersion).toList();
@@ -115,7 +116,8 @@ final class RangeServiceTest {
             Window.WINDOW_HOUR, Window.WINDOW_DAY, Window.WINDOW_MONTH, Window.WINDOW_ALL);
 
     CollectTopKResponse second =
-        ranges.collectTopK(CollectTopKRequest.newBuilder().addAllKnown(versions).build());
+        ranges.collectTopK(
+            CollectTopKRequest.newBuilder().setSelective(true).addAllKnown(versions).build());
     assertThat(second.getRangesCount()).isEqualTo(2);
     assertThat(rankings(second)).isEmpty();
   }
@@ -137,7 +139,10 @@ final class RangeServiceTest {
     await("the next ownership term, which has no epoch yet")
         .until(() -> cluster.range(FIRST, 0).epoch() == 0);
 
-    assertThat(ranges.collectTopK(CollectTopKRequest.getDefaultInstance()).getRangesList())
+    assertThat(
+            ranges
+                .collectTopK(CollectTopKRequest.newBuilder().setSelective(true).build())
+                .getRangesList())
         .extracting(CollectedRange::getVersion)
         .extracting(RangeVersion::getRangeId, RangeVersion::getEpoch)
         .contains(tuple(0, epoch));
@@ -151,13 +156,16 @@ final class RangeServiceTest {
     RangeVersion other =
         RangeVersion.newBuilder().setRangeId(0).setEpoch(9).setVersion(1000).build();
     assertThat(
-            rankings(ranges.collectTopK(CollectTopKRequest.newBuilder().addKnown(other).build())))
+            rankings(
+                ranges.collectTopK(
+                    CollectTopKRequest.newBuilder().setSelective(true).addKnown(other).build())))
         .hasSize(4);
   }
 
   @Test
   void longPollReturnsOnAChange() throws Exception {
-    CollectTopKRequest.Builder longPoll = CollectTopKRequest.newBuilder().setPatienceMillis(10_000);
+    CollectTopKRequest.Builder longPoll =
+        CollectTopKRequest.newBuilder().setSelective(true).setPatienceMillis(10_000);
     CollectTopKResponse first = ranges.collectTopK(longPoll.build());
     assertThat(rankings(first)).as("nothing is known, so there is no waiting").isNotEmpty();
     first.getRangesList().forEach(range -> longPoll.addKnown(range.getVersion()));
@@ -181,7 +189,8 @@ final class RangeServiceTest {
 
   @Test
   void longPollSeesChangesAfterAnIdlePeriod() {
-    CollectTopKRequest.Builder longPoll = CollectTopKRequest.newBuilder().setPatienceMillis(300);
+    CollectTopKRequest.Builder longPoll =
+        CollectTopKRequest.newBuilder().setSelective(true).setPatienceMillis(300);
     ranges
         .collectTopK(longPoll.build())
         .getRangesList()
@@ -220,7 +229,10 @@ final class RangeServiceTest {
   }
 
   private List<Long> publicationTimes() {
-    return ranges.collectTopK(CollectTopKRequest.getDefaultInstance()).getRangesList().stream()
+    return ranges
+        .collectTopK(CollectTopKRequest.newBuilder().setSelective(true).build())
+        .getRangesList()
+        .stream()
         .map(CollectedRange::getPublishedAtMillis)
         .toList();
   }
@@ -238,7 +250,8 @@ final class RangeServiceTest {
                         .setMetric("clicks")
                         .setEventTimeMillis(nextHour))
                 .build());
-    CollectTopKRequest.Builder longPoll = CollectTopKRequest.newBuilder().setPatienceMillis(250);
+    CollectTopKRequest.Builder longPoll =
+        CollectTopKRequest.newBuilder().setSelective(true).setPatienceMillis(250);
     ranges
         .collectTopK(longPoll.build())
         .getRangesList()
@@ -469,7 +482,7 @@ final class RangeServiceTest {
         .range(FIRST, 0)
         .read(engine -> Uninterruptibles.awaitUninterruptibly(untilTheLeaseHasEnded, 20, SECONDS));
     RangeServiceFutureStub calls = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    var collected = calls.collectTopK(CollectTopKRequest.getDefaultInstance());
+    var collected = calls.collectTopK(CollectTopKRequest.newBuilder().setSelective(true).build());
     var scanned =
         ScanServiceGrpc.newFutureStub(cluster.channel(FIRST)).scan(topK(1, "clicks").build());
     cluster.claimDuringPause(0);

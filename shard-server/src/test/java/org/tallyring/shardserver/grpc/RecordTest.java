@@ -43,6 +43,7 @@ import org.tallyring.proto.v1.RecordSummary;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
 import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
@@ -201,6 +202,29 @@ final class RecordTest {
             ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
             () -> counters.record(request(ByteString.EMPTY, increment(key(0)), increment(key(2)))));
     assertThat(failure).hasMessageContaining("increments[1].delta: ");
+  }
+
+  @Test
+  void theTextOfAUuidIsTheSameRequestIdAsItsBytes() {
+    ByteString text = ByteString.copyFromUtf8("123E4567-e89b-42d3-a456-426614174000");
+    ByteString bytes = ByteString.fromHex("123e4567e89b42d3a456426614174000");
+
+    assertThat(counters.record(request(text, increment(key(0)))).getApplied()).isEqualTo(1);
+    assertThat(counters.record(request(text, increment(key(0)))).getDuplicate()).isEqualTo(1);
+    assertThat(counters.record(request(bytes, increment(key(0)))).getDuplicate()).isEqualTo(1);
+  }
+
+  @Test
+  void aQuotaNeedsNoDelta() {
+    Increment.Builder limited = increment(key(0)).toBuilder().clearDelta();
+    limited.getLimitedBuilder().setPer(Window.WINDOW_ALL).getMaximumBuilder().setInteger(1);
+    RecordRequest request = request(ByteString.EMPTY, limited.build());
+
+    assertThat(counters.record(request).getCounts(0).getCount()).isEqualTo(1);
+    assertRejected(
+        Code.FAILED_PRECONDITION,
+        ErrorReason.ERROR_REASON_ABOVE_MAXIMUM,
+        () -> counters.record(request));
   }
 
   @Test

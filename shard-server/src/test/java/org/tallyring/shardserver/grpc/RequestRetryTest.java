@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Amount;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -353,7 +354,8 @@ final class RequestRetryTest {
     record(request(0, click("old")));
     cluster.journals.failNextAppend(0, /* isInJournal= */ true);
 
-    assertThat(record(request(1, click("new"), click("old"), click("")).setBlind(blind)))
+    RecordRequest.Builder sent = request(1, click("new"), click("old"), click(""));
+    assertThat(record(blind ? Marks.blind(sent.build()).toBuilder() : sent))
         .containsExactly("APPLIED", "DUPLICATE", "APPLIED");
     assertThat(count("clicks", 0)).isEqualTo(3);
   }
@@ -364,7 +366,8 @@ final class RequestRetryTest {
     RecordRequest.Builder request = request(1, click("new"), click("old"), click(""));
     record(request);
 
-    assertThat(record(request.setResent(true))).containsExactly("APPLIED", "DUPLICATE", "APPLIED");
+    assertThat(record(Marks.resent(request.build()).toBuilder()))
+        .containsExactly("APPLIED", "DUPLICATE", "APPLIED");
     assertThat(count("clicks", 0)).isEqualTo(3);
   }
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
@@ -170,12 +171,12 @@ final class RetryModelTest {
             .setOutcomesByRow(true)
             .setPartial(random.nextBoolean())
             .setReturnCounts(random.nextBoolean());
-    request.setBlind(!request.getReturnCounts() && random.nextInt(4) == 0);
+    boolean blind = !request.getReturnCounts() && random.nextInt(4) == 0;
     int ranges = 1 + random.nextInt(RANGES);
     for (int i = random.nextInt(4); i >= 0; i--) {
-      request.addIncrements(increment(random.nextInt(ranges), request.getBlind()));
+      request.addIncrements(increment(random.nextInt(ranges), blind));
     }
-    Sent sent = new Sent(request.build(), new HashMap<>());
+    Sent sent = new Sent(blind ? Marks.blind(request.build()) : request.build(), new HashMap<>());
     requests.add(sent);
     attempt(sent);
   }

@@ -43,6 +43,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
@@ -249,6 +250,7 @@ public final class ShardCluster {
             .setId(id)
             .setAddress(address)
             .setWeight(1)
+            .setState(MemberState.MEMBER_STATE_ACTIVE)
             .setIncarnation(id.hashCode())
             .build());
   }

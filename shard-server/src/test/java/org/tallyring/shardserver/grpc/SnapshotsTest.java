@@ -57,7 +57,6 @@ import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Waits;
 
 /** Snapshots through the services of two shards. */
@@ -326,8 +325,7 @@ class SnapshotsTest {
     BackUpRangeRequest.Builder request =
         BackUpRangeRequest.newBuilder()
             .setNamespaceUid(ShardCluster.DEFAULT.getUid())
-            .setRevision(ShardCluster.DEFAULT.getRevision())
-            .setStorageFormat(StorageFormat.LATEST);
+            .setRevision(ShardCluster.DEFAULT.getRevision());
     request
         .addFurtherNamespacesBuilder()
         .setName("shop")
@@ -387,7 +385,9 @@ class SnapshotsTest {
   }
 
   private CollectTopKResponse collect() {
-    return cluster.collectTopK(ShardCluster.FIRST, CollectTopKRequest.getDefaultInstance()).join();
+    return cluster
+        .collectTopK(ShardCluster.FIRST, CollectTopKRequest.newBuilder().setSelective(true).build())
+        .join();
   }
 
   @Test

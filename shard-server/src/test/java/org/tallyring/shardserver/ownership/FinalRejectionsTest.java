@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.ownership.term.RangeHarness;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
@@ -78,7 +79,7 @@ final class FinalRejectionsTest {
   @Test
   void deletingANamespaceFreesTheRejectionsOfItsRequests() {
     RangeHandle range = harness.open();
-    assertThat(send(range, 1, RETRY.toBuilder().setRequestFingerprint(5).build()))
+    assertThat(send(range, 1, Batches.ofRequest(RETRY.toBuilder(), 5).build()))
         .containsExactly("1:BELOW_MINIMUM");
     var unused =
         range.append(
@@ -96,7 +97,7 @@ final class FinalRejectionsTest {
   @Test
   void aProducerSessionCannotContinueARequestId() {
     RangeHandle range = harness.open();
-    send(range, 1, RangeHarness.deltas(1, "lamp", 1).toBuilder().setRequestFingerprint(5).build());
+    send(range, 1, Batches.ofRequest(RangeHarness.deltas(1, "lamp", 1).toBuilder(), 5).build());
 
     assertThat(send(range, 1, RangeHarness.deltas(2, "lamp", 1)))
         .containsExactly("2:REQUEST_ID_CONFLICT");

@@ -69,7 +69,7 @@ final class RangeRankingsTest {
     await().until(() -> cluster.range(FIRST, 0).state() == RangeState.FOLLOWING);
 
     CompletableFuture<CollectTopKResponse> response =
-        cluster.collectTopK(FIRST, CollectTopKRequest.getDefaultInstance());
+        cluster.collectTopK(FIRST, CollectTopKRequest.newBuilder().setSelective(true).build());
     reopening.countDown();
     await().until(() -> cluster.range(FIRST, 0).state() == RangeState.SERVING);
     otherRange.countDown();

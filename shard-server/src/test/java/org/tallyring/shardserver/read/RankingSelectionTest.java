@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.tallyring.shardserver.engine.query.RankingPublisher.MAX_EAGER_NAMESPACES;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 
@@ -115,16 +116,9 @@ final class RankingSelectionTest {
   }
 
   @Test
-  void publishesEverythingWhileAnOlderAggregatorPolls() {
-    fillNamespaces(MAX_EAGER_NAMESPACES + 1);
-    collect(selecting());
-
-    assertThat(uids(collect(CollectTopKRequest.newBuilder())))
-        .hasSize(WINDOWS * MAX_EAGER_NAMESPACES);
-    assertThat(collect(selecting()).getSelective()).isFalse();
-
-    cluster.pass(RankingSelection.LIFETIME);
-    assertThat(uids(collect(selecting()))).isEmpty();
+  void rejectsAnAggregatorThatWouldTakeOmittedRankingsForEmptyOnes() {
+    assertThatThrownBy(() -> collect(CollectTopKRequest.newBuilder()))
+        .hasMessageContaining("the aggregator is too old");
   }
 
   private static CollectTopKRequest.Builder selecting(long... uids) {

@@ -166,13 +166,12 @@ final class ForwardingStreamTest {
   }
 
   @Test
-  void theBatchesOfATurnShareAMessageOnceThePeerAcceptsThat() {
+  void theBatchesOfATurnShareAMessage() {
     List<CompletableFuture<RecordStreamResponse.Builder>> results = new ArrayList<>();
     Runnable burst = () -> Collections.addAll(results, send(1), send(2));
     Loop.together(0, burst);
     Incoming peer = streams.get(0);
-    peer.responses.onNext(
-        RecordForwardedResponse.newBuilder().setNumber(1).setTakesTogether(true).build());
+    peer.responses.onNext(RecordForwardedResponse.newBuilder().setNumber(1).build());
     Loop.together(0, burst);
     peer.responses.onNext(
         RecordForwardedResponse.newBuilder()
@@ -182,7 +181,7 @@ final class ForwardingStreamTest {
 
     assertThat(peer.requests)
         .extracting(RecordForwardedRequest::getTogetherCount)
-        .containsExactly(0, 0, 1);
+        .containsExactly(1, 1);
     assertThat(results)
         .extracting(CompletableFuture::isDone)
         .containsExactly(true, true, false, true);

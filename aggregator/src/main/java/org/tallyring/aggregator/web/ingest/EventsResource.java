@@ -36,6 +36,7 @@ import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RestAuthorizer;
 import org.tallyring.aggregator.web.http.WriteKey;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -257,15 +258,15 @@ public final class EventsResource {
     String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
     // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
     boolean fromSdk = segment && requestId == null && !partial;
-    RecordRequest request =
+    RecordRequest unmarked =
         EventsDocument.request(namespace, context.request().headers(), sent)
             .setClusterId(context.request().headers().get(CLUSTER_HEADER, ""))
             .setPartial(partial || fromSdk)
             .setReturnCounts(returning != null)
-            .setBlind(caller.writesBlind(namespace))
             .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
+    RecordRequest request = caller.writesBlind(namespace) ? Marks.blind(unmarked) : unmarked;
     Duration timeout = timeout(context);
     OrderHeaders.add(context, request, namespaces);
     if (sent.malformed().size() == sent.increments().size()) {

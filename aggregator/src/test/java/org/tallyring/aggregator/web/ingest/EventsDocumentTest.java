@@ -34,7 +34,7 @@ final class EventsDocumentTest {
   }
 
   @Test
-  void forwardsADecimalDeltaInAFormThatEarlierReleasesReject() {
+  void forwardsADecimalDeltaInTheFormThatStoredFingerprintsHave() {
     Increment increment = EventsDocument.event("", event("a").put("delta", 19.99), true);
 
     assertThat(increment.getDecimalDelta()).isEqualTo("19.99");

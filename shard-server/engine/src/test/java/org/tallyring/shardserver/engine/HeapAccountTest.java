@@ -216,7 +216,7 @@ final class HeapAccountTest {
     for (int i = 0; i < 80_000; i++) {
       AcceptedBatch batch =
           Batches.batch().session(Batches.session(i), 1).row("k", 1).returningCounts().accepted();
-      apply(Batches.entry(Batches.changed(batch, each -> each.setRequestFingerprint(fingerprint))));
+      apply(Batches.entry(Batches.changed(batch, each -> Batches.ofRequest(each, fingerprint))));
     }
     assertAccounted(StateKind.REQUESTS);
   }

@@ -44,7 +44,7 @@ final class RequestIdsTest {
     batch.acceptedAt(NOON).session(session(id), sequence).row("a", 1).returningCounts();
     engine.apply(
         Batches.entry(
-            Batches.changed(batch.accepted(), each -> each.setRequestFingerprint(2L * id + 1))));
+            Batches.changed(batch.accepted(), each -> Batches.ofRequest(each, 2L * id + 1))));
   }
 
   private void fill() {

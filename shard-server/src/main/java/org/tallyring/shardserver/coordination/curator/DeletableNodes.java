@@ -15,8 +15,7 @@ import org.tallyring.shardserver.coordination.Versioned;
  * <p>ZooKeeper restarts a recreated node's version at 0, so the version alone has an ABA problem.
  * The node is therefore read again and identified by its content. The version of its empty parent
  * guards against a deletion between that read and the write: each deletion increments it in the
- * same transaction, and each write checks it. A release that deletes without incrementing it leaves
- * only that interval unguarded.
+ * same transaction, and each write checks it.
  */
 record DeletableNodes(ProtoNodes nodes) {
 

@@ -18,12 +18,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
+import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.WhenFull;
+import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.history.StorageFormat;
@@ -191,14 +193,14 @@ final class FullMemoryTest {
   @Test
   void restrictsTheLargestNamespaceInStepsWhileASmallOneAddsKeys() {
     NamespaceDefinition.Builder small = shop().setUid(8).setName("small");
-    RecordBatch.Builder request = keys("k", 1).setSequence(1).setRequestFingerprint(5);
+    RecordBatch.Builder request = Batches.ofRequest(keys("k", 1).setSequence(1), 5);
     send(shop(), keys("k", 40_000));
 
     fillReserve(0.1);
     assertThat(send(shop(), keys("new", 1)))
         .startsWith("TOO_MANY_KEYS")
         .contains("Namespace shop uses the most, mainly for keys. Delete keys");
-    assertThat(send(shop(), keys("new", 1).setBlind(true)))
+    assertThat(send(shop(), Marks.blind(keys("new", 1).build()).toBuilder()))
         .startsWith("TOO_MANY_KEYS")
         .doesNotContain("mainly");
     assertThat(send(shop(), A, request)).isEqualTo("APPLIED");
@@ -398,9 +400,8 @@ final class FullMemoryTest {
   }
 
   private static RecordBatch.Builder acquire(String key) {
-    return batch(1, key).toBuilder()
+    return Batches.ofRequest(batch(1, key).toBuilder(), 5)
         .clearBaseTimeMillis()
-        .setRequestFingerprint(5)
         .addDeltas(0)
         .addValues(1)
         .addQuotas(Quota.newBuilder().setMaximum(2).setLastMillis(60_000))
@@ -437,12 +438,12 @@ final class FullMemoryTest {
   @Test
   void requestIdsExpireWithoutAnyWrite() {
     for (int id = 1; id <= 3_000; id++) {
-      send(shop(), id, keys("k", 1).setSequence(1).setRequestFingerprint(id));
+      send(shop(), id, Batches.ofRequest(keys("k", 1).setSequence(1), id));
     }
     fillReserve(0.001);
     maintainAfter(Duration.ofMinutes(59));
     long before = memory.usedBytes();
-    assertThat(send(shop(), 1, keys("k", 1).setSequence(1).setRequestFingerprint(1)))
+    assertThat(send(shop(), 1, Batches.ofRequest(keys("k", 1).setSequence(1), 1)))
         .isEqualTo("DUPLICATE");
 
     for (int minute = 0; minute < 5; minute++) {

@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
+import org.tallyring.proto.internal.v1.BatchMarks;
 import org.tallyring.proto.v1.Quota;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecoveredOrigins;
@@ -104,9 +105,9 @@ final class BatchParser {
       case RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | VARINT ->
           labels.compactLabels.readSetValues(input, tag, bytes);
-      case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
+      case BatchMarks.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
           columns.requestFingerprint = input.readFixed64();
-      case RecordBatch.REQUEST_CONTEXT_FIELD_NUMBER << 3 | BYTES ->
+      case BatchMarks.REQUEST_CONTEXT_FIELD_NUMBER << 3 | BYTES ->
           columns.requestContext = input.readBytes();
       case RecordBatch.VALUES_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.VALUES_FIELD_NUMBER << 3 | VARINT ->
@@ -119,7 +120,7 @@ final class BatchParser {
           columns.quotaIndexes.read(input, tag, bytes);
       case RecordBatch.RETURN_COUNTS_FIELD_NUMBER << 3 | VARINT ->
           columns.returnsCounts = input.readBool();
-      case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> columns.blind = input.readBool();
+      case BatchMarks.BLIND_FIELD_NUMBER << 3 | VARINT -> columns.blind = input.readBool();
       case RecordBatch.RECOVERED_FIELD_NUMBER << 3 | BYTES ->
           columns.recovered =
               input.readMessage(

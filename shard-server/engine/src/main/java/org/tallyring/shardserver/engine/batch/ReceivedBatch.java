@@ -3,10 +3,12 @@ package org.tallyring.shardserver.engine.batch;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.tallyring.proto.internal.v1.BatchMarks;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
@@ -46,9 +48,16 @@ public record ReceivedBatch(
     return wellFormed(batch.toByteString());
   }
 
+  /** The same with marks. The bytes are flattened, because parsing a rope is slower. */
+  public static ReceivedBatch of(RecordBatch batch, BatchMarks marks) {
+    return wellFormed(
+        UnsafeByteOperations.unsafeWrap(
+            batch.toByteString().concat(marks.toByteString()).toByteArray()));
+  }
+
   /** The same batch as a blind one. The last occurrence of a field overrides the producer's. */
   public ReceivedBatch asBlind() {
-    return wellFormed(bytes.concat(RecordBatch.newBuilder().setBlind(true).build().toByteString()));
+    return wellFormed(bytes.concat(BatchMarks.newBuilder().setBlind(true).build().toByteString()));
   }
 
   /** The same batch with a positive sequence, which overrides its own. */
@@ -112,14 +121,13 @@ public record ReceivedBatch(
         case RecordBatch.REPEATS_FIELD_NUMBER << 3 | VARINT ->
             increments += extraIncrements(input.readUInt32());
         case RecordBatch.AGE_MILLIS_FIELD_NUMBER << 3 | VARINT -> ageMillis = input.readUInt32();
-        case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
+        case BatchMarks.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
             requestFingerprint = input.readFixed64();
-        case RecordBatch.OTHER_REQUEST_FINGERPRINT_FIELD_NUMBER << 3
-                | WireFormat.WIRETYPE_FIXED64 ->
+        case BatchMarks.OTHER_REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
             otherRequestFingerprint = input.readFixed64();
         case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | VARINT ->
             rejectionIsFinal = input.readBool();
-        case RecordBatch.BLIND_FIELD_NUMBER << 3 | VARINT -> blind = input.readBool();
+        case BatchMarks.BLIND_FIELD_NUMBER << 3 | VARINT -> blind = input.readBool();
         case RecordBatch.RECOVERED_FIELD_NUMBER << 3 | BYTES -> {
           input.skipField(tag);
           recovered = true;
