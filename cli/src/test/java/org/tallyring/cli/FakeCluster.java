@@ -30,6 +30,7 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.NamespaceLimit;
+import org.tallyring.proto.recording.BatchExpander;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -167,6 +168,7 @@ final class FakeCluster implements AutoCloseable {
   private volatile int rangesIncluded = RANGES;
 
   private volatile boolean outOfTouch;
+  private volatile String version = "";
   private int unavailableResponses;
 
   private FakeCluster() {
@@ -359,10 +361,16 @@ final class FakeCluster implements AutoCloseable {
     return definition.build();
   }
 
+  /** Sets the release that the first shard reports. */
+  public void version(String version) {
+    this.version = version;
+  }
+
   private Topology topology() {
     Topology.Builder topology =
         Topology.newBuilder()
             .setCluster("fake")
+            .setClusterId("fake-id")
             .setRangeCount(RANGES)
             .setHashName("xxh3-64")
             .setController("shard-1")
@@ -370,6 +378,7 @@ final class FakeCluster implements AutoCloseable {
             .addShards(
                 ShardMember.newBuilder()
                     .setId("shard-1")
+                    .setVersion(version)
                     .setAddress(address())
                     .setWeight(1)
                     .setState(MemberState.MEMBER_STATE_ACTIVE));
@@ -449,6 +458,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void onNext(RecordStreamRequest request) {
           observer.onNext(apply(request));
+          request.getTogetherList().forEach(this::onNext);
         }
 
         @Override
@@ -464,7 +474,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     private RecordStreamResponse apply(RecordStreamRequest request) {
-      RecordBatch batch = request.getBatch();
+      RecordBatch batch = BatchExpander.of(request.getBatch());
       RecordStreamResponse.Builder response =
           RecordStreamResponse.newBuilder()
               .setSessionId(request.getSessionId())

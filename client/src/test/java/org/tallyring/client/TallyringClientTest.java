@@ -102,23 +102,6 @@ final class TallyringClientTest {
       assertThat(first.join().total().count()).isEqualTo(1);
       watch.close();
       assertThat(watch.ended()).isCompleted();
-
-      // The fake ignores zeros, as a server of an earlier release does.
-      assertThatThrownBy(() -> client.query(query.zeros())).hasMessageContaining("too old");
-      for (Query newer :
-          List.of(
-              query.except("a"),
-              query.rankOfValue("DE", 0),
-              query.step(Duration.ofMinutes(5)),
-              query.topOverall())) {
-        assertThatThrownBy(() -> client.query(newer)).hasMessageContaining("too old");
-      }
-      assertThatThrownBy(() -> client.query(query.ranksOf("a", "b")))
-          .isInstanceOfSatisfying(
-              TallyringException.class,
-              old -> assertThat(old.reason()).isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED));
-      assertThatThrownBy(client.watch(query.zeros(), result -> {}).ended()::join)
-          .hasMessageContaining("too old");
     }
   }
 

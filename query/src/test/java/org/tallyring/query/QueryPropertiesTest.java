@@ -340,7 +340,7 @@ final class QueryPropertiesTest {
     QueryPlan plan = Fixtures.plan(query);
     PageCursor cursor =
         plan.request().getPageToken().isEmpty()
-            ? PageCursor.newBuilder().setQueryHash(PageTokens.hash(plan)).build()
+            ? PageCursor.newBuilder().setRangeCount(1).setQueryHash(PageTokens.hash(plan)).build()
             : PageTokens.read(plan, 1);
     RowSelection.Builder rows = RowSelection.newBuilder().setK(plan.k());
     if (cursor.hasLast()) {

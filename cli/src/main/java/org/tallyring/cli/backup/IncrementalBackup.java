@@ -223,7 +223,6 @@ final class IncrementalBackup {
               .setNamespace(first.getName())
               .setNamespaceUid(first.getUid())
               .setRevision(first.getRevision())
-              .setStorageFormat(StorageFormat.LATEST)
               .addAllKnownFiles(knownOf(rangeId).keySet());
       for (NamespaceDefinition each : batch.subList(parts.size() + 1, batch.size())) {
         request
