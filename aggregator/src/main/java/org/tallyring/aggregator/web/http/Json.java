@@ -109,12 +109,12 @@ public final class Json {
     return all;
   }
 
-  public static JsonParser parser(byte[] documents) throws IOException {
+  private static JsonParser parser(byte[] documents) throws IOException {
     return MAPPER.createParser(PercentDecoder.text(documents));
   }
 
   /** Reads the value that starts at the parser's current token. */
-  public static JsonNode value(JsonParser parser) throws IOException {
+  private static JsonNode value(JsonParser parser) throws IOException {
     return switch (parser.currentToken()) {
       case VALUE_STRING -> text(parser.getText());
       case VALUE_NUMBER_INT -> BigIntegerNode.valueOf(parser.getBigIntegerValue());

@@ -14,7 +14,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -103,13 +102,6 @@ public final class EventsResource {
       context.addAdditionalResponseHeader(
           CLUSTER_HEADER, cluster.topology().topology().getClusterId());
       byte[] bytes = EventsBody.decompress(body, RequestCharges.of(context));
-      if (!EventsBody.isBinaryCloudEvent(body)
-          && Collections.disjoint(ForeignEvents.PARAMETERS, fields.all().keySet())) {
-        SentEvents plain = PlainEvents.read(bytes);
-        if (plain != null) {
-          return record(context, fields, namespace, plain, /* segment= */ false);
-        }
-      }
       if (EventsBody.isPing(bytes)) {
         SentEvents ignored = new SentEvents.Builder().build(/* objects= */ 1, null);
         return record(context, fields, namespace, ignored, /* segment= */ false);
