@@ -158,11 +158,7 @@ export class Batch {
         const { outcome = unlisted, reason = "INTERNAL", message } = rows.get(index) ?? {};
         entry.rejection = undefined;
         const counted = outcome === "applied" || outcome === "duplicate";
-        if (entry.field === "counts" && outcome === "applied" && document.counts?.[index] === null) {
-          // A server before 0.7.0 skips such an amount without reading the key.
-          const problem = "delta: rounds to 0 (expected: any other number, to return a count)";
-          entry.result ??= new TallyringError("BAD_DELTA", problem);
-        } else if (entry.field && (counted || reason === "ABOVE_MAXIMUM")) {
+        if (entry.field && (counted || reason === "ABOVE_MAXIMUM")) {
           entry.returned ??= document[entry.field]?.[index] ?? undefined;
           entry.denied ??= !counted;
           entry.result ??=

@@ -318,10 +318,6 @@ export class Client {
           this.#retries = Math.min(MAX_RETRIES, this.#retries + RETRIES_PER_SUCCESS);
           return document as Result;
         }
-        if (error.message.includes("ranks_of: unknown field")) {
-          const message = "the server is too old for the ranks of several keys. Upgrade its aggregators";
-          throw new TallyringError("UPGRADE_REQUIRED", message);
-        }
         const shed = document.limit === "load";
         if (!retryable || (shed && this.#retries < 1)) {
           throw error;

@@ -90,7 +90,7 @@ export class Decider {
     return decodeQuota(!entry.denied, usage);
   }
 
-  /** Sends a read once, without keeping the process alive. A rejection by an older server is a response too. */
+  /** Sends a read once, without keeping the process alive. A rejection is a response too. */
   async #isSilent(json: string): Promise<boolean> {
     if (this.closed) {
       return false;

@@ -124,7 +124,6 @@ export interface Result extends Row {
   since?: string;
   ranges_total?: number;
   ranges_included?: number;
-  ranges_outdated?: number;
   note?: string;
   unfiltered_metrics?: string[];
   total_count?: Count;

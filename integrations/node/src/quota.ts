@@ -59,7 +59,7 @@ export interface Usage {
   warning?: string;
 }
 
-/** Returns the fields of an event. One limit has the form that 0.4.0 accepts. */
+/** Returns the fields of an event. */
 export function encodeQuota(single: Partial<Limit>, limits: readonly Limit[] | undefined): object {
   const fields = (limits ?? [single]).map(({ maximum, per, last, start, end }) => ({
     maximum: amountField("maximum", maximum),
@@ -74,15 +74,14 @@ export function encodeQuota(single: Partial<Limit>, limits: readonly Limit[] | u
   ) {
     throw new TallyringError("BAD_QUOTA", "pass either a maximum with its period, or limits");
   }
-  return fields.length === 1 ? fields[0] : { limits: fields };
+  return limits ? { limits: fields } : fields[0];
 }
 
 export function decodeQuota(allowed: boolean, usage: Usage): QuotaDecision {
   const reset = usage.reset === null ? undefined : new Date(usage.reset);
   const untilReset = reset ? Math.max(0, reset.getTime() - Date.now()) : null;
-  // 0.4.0 reports only the reset.
-  const { count, remaining, tightest = 0, retry_after_ms: delay = untilReset } = usage;
-  const retryAfter = allowed || delay === null ? undefined : Math.max(1, Number(delay));
+  const { count, remaining, tightest = 0, retry_after_ms: delay = null } = usage;
+  const retryAfter = delay === null ? undefined : Number(delay);
   const wait = retryAfter ?? untilReset;
   const seconds = wait === null ? "" : String(Math.ceil(wait / 1_000));
   const units = Math.min(Number.parseInt(remaining, 10), MAX_HEADER_INTEGER);

@@ -101,12 +101,6 @@ test("a call that is aborted before its first attempt is not sent, and close wai
   assert.deepEqual([await counts, keysOf(server)], [["1", "2"], [["b", "c"]]]);
 });
 
-test("an amount that rounds to 0 is not in doubt", async (t) => {
-  const server = await fakeServer(t, [respond(200, { applied: "1", duplicate: "0", counts: [null] })]);
-  const { client } = connect(t, server);
-  await assert.rejects(client.recordAndCount("m", "a", { delta: "0.001" }), { reason: "BAD_DELTA", inDoubt: false });
-});
-
 test("several amounts have no count, and are not sent", async (t) => {
   const server = await fakeServer(t, []);
   const { client } = connect(t, server);
@@ -129,34 +123,32 @@ test("a full quota is a result with headers, and no failure", async (t) => {
     respond(200, { applied: "1", duplicate: "0", quotas }),
     denied(1_001),
     denied(null),
-    denied(),
   ]);
   const { client } = connect(t, server);
   for (const [allowed, retryAfter, headers] of [
     [true, undefined, { RateLimit: '"default";r=0;t=30' }],
     [false, 1_001, { RateLimit: '"default";r=0;t=2', "Retry-After": "2" }],
     [false, undefined, { RateLimit: '"default";r=0;t=30' }],
-    [false, 29_500, { RateLimit: '"default";r=0;t=30', "Retry-After": "30" }],
   ]) {
     const result = await client.tryAcquire("m", "a", { ...daily, failOpen: true });
     assert.deepEqual(result, { allowed, tightest: 0, count: "10", remaining: "0", reset, retryAfter, headers });
   }
 });
 
-test("only several limits are sent as a list, and none are rejected", async (t) => {
+test("limits are sent as a list, and none are rejected", async (t) => {
   const server = await fakeServer(t, [respond(200, { applied: "1", duplicate: "0", quotas })]);
   const { client } = connect(t, server);
   const limits = [
     { maximum: "10", last: "1s" },
     { maximum: "99.5", per: "month" },
   ];
-  for (const quota of [{ limits }, { limits: [limits[1]] }, limits[1]]) {
+  for (const quota of [{ limits }, limits[1]]) {
     await client.tryAcquire("m", "a", { ...quota, timeout: 20_000 });
   }
   for (const quota of [{}, { limits: [] }, { limits, maximum: 0 }]) {
     await assert.rejects(client.tryAcquire("m", "a", quota), { reason: "BAD_QUOTA" });
   }
-  const events = [{ limits }, limits[1], limits[1]].map((quota) => [{ metric: "m", key: "a", ...quota }]);
+  const events = [{ limits }, limits[1]].map((quota) => [{ metric: "m", key: "a", ...quota }]);
   assert.deepEqual(
     server.requests.map(({ body }) => body),
     events,

@@ -97,12 +97,6 @@ test("the ranks of any number of keys are one query", async (t) => {
   );
 });
 
-test("a server without the ranks of several keys needs an upgrade", async (t) => {
-  const message = "ranks_of: unknown field (expected: metric, key)";
-  const server = await fakeServer(t, [respond(400, { reason: "BAD_PARAMETER", message })]);
-  await assert.rejects(connect(t, server).client.ranks("m", ["a", "b"]), { reason: "UPGRADE_REQUIRED" });
-});
-
 test("many excluded keys, and the rank of a label value, are general queries", async (t) => {
   const server = await fakeServer(t);
   const { client } = connect(t, server);

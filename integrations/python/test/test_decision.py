@@ -112,12 +112,6 @@ class DecisionTest(ClientTestCase):
             asyncio.run(self.client().aio.record_and_count("m", "a", -1))
         self.assertEqual(raised.exception.reason, "BELOW_MINIMUM")
 
-    def test_an_amount_that_rounds_to_zero_is_not_in_doubt(self):
-        self.server.default = applied(counts=[None])
-        with self.assertRaises(TallyringError) as raised:
-            self.client().record_and_count("m", "a", Decimal("0.001"))
-        self.assertEqual((raised.exception.reason, raised.exception.in_doubt), ("BAD_DELTA", False))
-
     def test_several_amounts_have_no_count_and_are_not_sent(self):
         with self.assertRaises(TallyringError) as raised:
             self.client().record_and_count(None, "a", amounts={"m": 1, "n": 2})
@@ -130,14 +124,13 @@ class DecisionTest(ClientTestCase):
     @mock.patch("time.time", lambda: RESET.timestamp() - 29.5)
     def test_a_full_quota_is_a_result_with_headers_and_no_failure(self):
         self.server.script.append(applied(quotas=QUOTAS))
-        for fields in {"retry_after_ms": 1001}, {"retry_after_ms": None}, {}:
+        for fields in {"retry_after_ms": 1001}, {"retry_after_ms": None}:
             self.server.script.append(rejected("ABOVE_MAXIMUM", quotas=[QUOTAS[0] | fields]))
         client = self.client().aio
         for allowed, delay, headers in [
             (True, None, {"RateLimit": '"default";r=0;t=30'}),
             (False, 1.001, {"RateLimit": '"default";r=0;t=2', "Retry-After": "2"}),
             (False, None, {"RateLimit": '"default";r=0;t=30'}),
-            (False, 29.5, {"RateLimit": '"default";r=0;t=30', "Retry-After": "30"}),
         ]:
             call = client.try_acquire("m", "a", 10, last="60s", timeout=20, fail_open=True)
             result = asyncio.run(call)
@@ -148,12 +141,12 @@ class DecisionTest(ClientTestCase):
             {("maximum", 10), ("last", "60s")}, self.server.requests[1].body[0].items()
         )
 
-    def test_only_several_limits_are_sent_as_a_list_and_none_are_rejected(self):
+    def test_limits_are_sent_as_a_list_and_none_are_rejected(self):
         self.server.default = applied(quotas=QUOTAS)
         client = self.client()
         limits = [Limit(10, last="1s"), Limit(Decimal("99.5"), per="month")]
-        for some in limits, limits[1:]:
-            client.try_acquire("m", "a", limits=some, timeout=20)
+        client.try_acquire("m", "a", limits=limits, timeout=20)
+        client.try_acquire("m", "a", Decimal("99.5"), per="month", timeout=20)
         for quota in {"limits": []}, {"limits": limits, "maximum": 0}:
             with self.assertRaisesRegex(TallyringError, "BAD_QUOTA"):
                 client.try_acquire("m", "a", **quota)
@@ -190,13 +183,13 @@ class DecisionTest(ClientTestCase):
         self.assertEqual(self.server.requests[-1].body[0]["delta"], 0)
         self.assertIsNone(client.try_acquire("m", "c", 1, per="day", timeout=TIMEOUT).failure)
 
-    def test_dates_are_sent_only_if_they_are_given(self):
+    def test_dates_are_sent_as_iso_strings(self):
         self.server.default = applied(quotas=QUOTAS)
         billing = Limit(5, start=date(2026, 12, 17), end="2027-01-17")
         self.client().try_acquire("m", "a", limits=[billing, Limit(1, "day")], timeout=TIMEOUT)
         dated, daily = self.server.requests[0].body[0]["limits"]
         self.assertEqual((dated["start"], dated["end"]), ("2026-12-17", "2027-01-17"))
-        self.assertNotIn("start", daily)
+        self.assertIsNone(daily["start"])
 
     def test_a_full_server_and_a_closed_client_fail_open_but_a_proxy_error_raises(self):
         self.server.script += (

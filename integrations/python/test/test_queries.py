@@ -95,13 +95,6 @@ class QueryTest(ClientTestCase):
             [{"metric": "m", "ranks_of": ["a,b"], "ties": "equal"}],
         )
 
-    def test_a_server_without_the_ranks_of_several_keys_needs_an_upgrade(self):
-        message = "ranks_of: unknown field (expected: metric, key)"
-        self.server.script += [(400, {"reason": "BAD_PARAMETER", "message": message})]
-        with self.assertRaises(TallyringError) as raised:
-            self.client().ranks("m", ["a", "b"])
-        self.assertEqual(raised.exception.reason, "UPGRADE_REQUIRED")
-
     def test_excluded_keys_are_repeated_or_sent_in_a_body(self):
         client = self.client()
         many = [f"player-{i}" for i in range(1_000)]

@@ -184,10 +184,6 @@ class Batch:
                 results = response.document.get(future.field, ())
                 if position < len(results) and results[position] is not None:
                     self._succeed(index, (counted, results[position]))
-                elif results and future.field == "counts" and not row:
-                    # A server before 0.7.0 skips such an amount without reading the key.
-                    message = "delta: rounds to 0 (expected: any other number, to return a count)"
-                    self._fail(index, TallyringError("BAD_DELTA", message))
                 else:
                     message = f"the response has no {future.field}"
                     self._fail(index, TallyringError("BAD_RESPONSE", message, counted))

@@ -50,7 +50,7 @@ class CircuitBreaker:
             return self._timeouts == 1
 
     def _run(self) -> None:
-        """Any response ends the probes, also a rejection by an older server."""
+        """Any response ends the probes, also a rejection."""
         try:
             while self._probe and self._timeouts and monotonic() - self._called < _IDLE_SECONDS:
                 try:

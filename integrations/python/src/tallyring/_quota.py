@@ -72,23 +72,18 @@ def encode_quota(
     end: date | str | None,
     limits: Sequence[Limit],
 ) -> bytes:
-    """Encodes the fields of an event. One limit has the form that 0.4.0 accepts."""
+    """Encodes the fields of an event."""
     single = {"maximum": maximum, "per": per, "last": last, "start": start, "end": end}
     fields = [each._asdict() for each in limits] or [single]
     if fields[0]["maximum"] is None or (limits and (maximum is not None or any(single.values()))):
         raise TallyringError("BAD_QUOTA", "pass either a maximum with its period, or limits")
-    for limit in fields:
-        if limit["start"] is None and limit["end"] is None:  # Servers before 0.9.0 reject them.
-            del limit["start"], limit["end"]
-    return _encode(fields[0] if len(fields) == 1 else {"limits": fields})[1:-1].encode()
+    return _encode({"limits": fields} if limits else single)[1:-1].encode()
 
 
 def decode_quota(allowed: bool, quota: dict[str, Any]) -> QuotaResult:
     reset = quota["reset"] and datetime.fromisoformat(quota["reset"].replace("Z", "+00:00"))
-    if "retry_after_ms" in quota:
-        delay = quota["retry_after_ms"] and quota["retry_after_ms"] / 1000
-    else:  # 0.4.0 reports only the reset.
-        delay = _until(reset) if reset and not allowed else None
+    millis = quota.get("retry_after_ms")
+    delay = millis and millis / 1000
     tightest = quota.get("tightest", 0)
     return QuotaResult(allowed, quota["count"], quota["remaining"], reset, None, delay, tightest)
 

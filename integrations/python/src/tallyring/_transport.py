@@ -125,9 +125,6 @@ class Response(NamedTuple):
         if self.status == 413:
             message = "a proxy rejected the request with HTTP 413; raise its limit on bodies"
         document = self.document if self.own else {}
-        if str(document.get("message")).startswith("ranks_of: unknown field"):
-            message = "the server is too old for the ranks of several keys. Upgrade its aggregators"
-            return TallyringError("UPGRADE_REQUIRED", message)
         return TallyringError(document.get("reason", fallback), document.get("message", message))
 
 
