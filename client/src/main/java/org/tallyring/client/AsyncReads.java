@@ -16,13 +16,11 @@ public final class AsyncReads {
   private final Reader reader;
   private final Duration timeout;
   private final CountRequests counts;
-  private final RankingRequests rankings;
 
   AsyncReads(Reader reader, Duration timeout) {
     this.timeout = timeout;
     this.reader = reader;
     counts = new CountRequests(reader.namespace());
-    rankings = new RankingRequests(reader.namespace());
   }
 
   /** As {@link TallyringClient#count(String, List, WindowSelection)}. */
@@ -36,39 +34,8 @@ public final class AsyncReads {
     return reader.sendAsync(counts.series(metric, key, step, start, end), timeout);
   }
 
-  /**
-   * As {@link Rankings#top}.
-   *
-   * @deprecated use {@link #query}
-   */
-  @Deprecated(since = "0.4.0")
-  public CompletableFuture<TopK> top(TopKQuery query) {
-    return reader.sendAsync(rankings.top(query), timeout);
-  }
-
   /** As {@link TallyringClient#query}. */
   public CompletableFuture<QueryResult> query(Query query) {
     return reader.sendAsync(new QueryCalls(reader.namespace(), query).once(), timeout);
-  }
-
-  /**
-   * As {@link Rankings#breakdown(BreakdownQuery)}.
-   *
-   * @deprecated use {@link #query}
-   */
-  @Deprecated(since = "0.4.0")
-  public CompletableFuture<Breakdown> breakdown(BreakdownQuery query) {
-    return reader.sendAsync(rankings.breakdown(query), timeout);
-  }
-
-  /**
-   * As {@link Rankings#rank}.
-   *
-   * @deprecated use {@link #query}
-   */
-  @Deprecated(since = "0.4.0")
-  public CompletableFuture<KeyRank> rank(
-      String metric, String key, WindowSelection window, int neighbors) {
-    return reader.sendAsync(rankings.rank(metric, key, window, neighbors), timeout);
   }
 }

@@ -17,24 +17,43 @@ public final class Decision {
   /** The largest integer of an HTTP structured field. */
   private static final long MAX_HEADER_INTEGER = 999_999_999_999_999L;
 
-  private final QuotaResult result;
+  private final boolean allowed;
+  private final long count;
+  private final long remaining;
+  private final Optional<Instant> resetTime;
+  private final Optional<TallyringException> failure;
   private final Optional<Duration> retryAfter;
   private final Optional<Duration> resetAfter;
 
   /** -1 if the call was in minor units, and the lookup of its metric failed. */
   private final int scale;
 
+  /** Takes the count and the remainder in minor units. */
   Decision(
-      QuotaResult result, Optional<Duration> retryAfter, Optional<Duration> resetAfter, int scale) {
-    this.result = result;
+      boolean allowed,
+      long count,
+      long remaining,
+      Optional<Instant> resetTime,
+      Optional<TallyringException> failure,
+      Optional<Duration> retryAfter,
+      Optional<Duration> resetAfter,
+      int scale) {
+    this.allowed = allowed;
+    this.count = count;
+    this.remaining = remaining;
+    this.resetTime = resetTime;
+    this.failure = failure;
     this.retryAfter = retryAfter;
     this.resetAfter = resetAfter;
     this.scale = scale;
   }
 
-  /** See {@link QuotaResult#allowed}. */
+  /**
+   * Whether the increment counted, now or earlier under its event id. After a failure, whether the
+   * quota fails open.
+   */
   public boolean allowed() {
-    return result.allowed();
+    return allowed;
   }
 
   /**
@@ -43,22 +62,25 @@ public final class Decision {
    * @throws TallyringException if the quota is in minor units and the scale is unknown (NOT_READY)
    */
   public BigDecimal decimalCount() {
-    return decimal(result.count());
+    return decimal(count);
   }
 
   /** The maximum minus {@link #decimalCount}, and at least 0; 0 after a failure. */
   public BigDecimal decimalRemaining() {
-    return decimal(result.remaining());
+    return decimal(remaining);
   }
 
-  /** See {@link QuotaResult#resetTime}. */
+  /**
+   * The end of the window, or when the oldest increment leaves the span; empty if the count never
+   * falls.
+   */
   public Optional<Instant> resetTime() {
-    return result.resetTime();
+    return resetTime;
   }
 
   /** Why the cluster made no decision. If it is in doubt, the increment may still count. */
   public Optional<TallyringException> failure() {
-    return result.failure();
+    return failure;
   }
 
   /**
@@ -74,8 +96,8 @@ public final class Decision {
     Map<String, String> headers = new LinkedHashMap<>();
     if (failure().isEmpty() && scale >= 0) {
       String reset = retryAfter.or(() -> resetAfter).map(wait -> ";t=" + seconds(wait)).orElse("");
-      long remaining = Math.min(decimalRemaining().longValue(), MAX_HEADER_INTEGER);
-      headers.put("RateLimit", "\"default\";r=" + remaining + reset);
+      long units = Math.min(decimalRemaining().longValue(), MAX_HEADER_INTEGER);
+      headers.put("RateLimit", "\"default\";r=" + units + reset);
     }
     retryAfter.ifPresent(wait -> headers.put("Retry-After", Long.toString(seconds(wait))));
     return headers;
@@ -83,11 +105,8 @@ public final class Decision {
 
   @Override
   public String toString() {
-    return result + " " + headers();
-  }
-
-  QuotaResult inMinorUnits() {
-    return result;
+    return (allowed ? "allowed " : "denied ")
+        + failure.map(Object::toString).orElse(headers().toString());
   }
 
   private BigDecimal decimal(long minorUnits) {

@@ -125,7 +125,7 @@ public final class Query {
 
   /**
    * Reads all keys but these, 0 to 10,000, such as banned players. The ranks of the others close
-   * the gap. Servers before 0.8.0 cause UPGRADE_REQUIRED.
+   * the gap.
    */
   public Query except(Collection<String> keys) {
     return with(request.toBuilder().addAllExcept(keys.stream().map(Arguments::key).toList()));
@@ -291,8 +291,7 @@ public final class Query {
 
   /**
    * Returns 1 to 1,000 keys in the given order, each with its rank among all keys, or with rank 0
-   * if it has none. Excludes {@link #rankOf}, {@link #by} and steps. Servers before 0.8.0 cause
-   * UPGRADE_REQUIRED.
+   * if it has none. Excludes {@link #rankOf}, {@link #by} and steps.
    */
   public Query ranksOf(Collection<String> keys) {
     return with(request.toBuilder().clearRanksOf().addAllRanksOf(encoded(keys)));

@@ -10,7 +10,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import org.tallyring.client.recording.CountedOutcome;
 import org.tallyring.client.recording.Row;
 import org.tallyring.proto.error.Errors;
@@ -103,14 +102,14 @@ final class QuotaCall {
     return result();
   }
 
-  <T> CompletableFuture<T> future(Function<Decision, T> view) {
+  CompletableFuture<Decision> future() {
     CompletableFuture<RecordResult> waited = outcome.copy();
     runtime
         .timer()
         .onTimeout(waited, Duration.ofNanos(quota.timeoutNanos()), () -> waited.cancel(false));
-    CompletableFuture<T> decided = waited.handle((done, failure) -> view.apply(result()));
+    CompletableFuture<Decision> decided = waited.handle((done, failure) -> result());
     // The application's callbacks must block neither the loop nor the timer.
-    CompletableFuture<T> delivered =
+    CompletableFuture<Decision> delivered =
         decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
     var unused =
         delivered.whenComplete(
@@ -138,24 +137,21 @@ final class QuotaCall {
             ? Optional.empty()
             : Optional.of(Instant.ofEpochMilli(outcome.resetMillis()));
     return new Decision(
-        new QuotaResult(
-            !outcome.isRejected(),
-            outcome.count(),
-            remaining(outcome.limit().getMaximum(), outcome.count()),
-            reset,
-            Optional.empty()),
-        retryAfter(reset),
+        !outcome.isRejected(),
+        outcome.count(),
+        remaining(outcome.limit().getMaximum(), outcome.count()),
+        reset,
+        Optional.empty(),
+        retryAfter(),
         reset.map(time -> until(time, outcome.limit().getLastMillis())),
         outcome.scale() >= 0 ? outcome.scale() : runtime.scale(row.metric()));
   }
 
-  /** Before storage format 5, a shard reports only the reset time. */
-  private Optional<Duration> retryAfter(Optional<Instant> reset) {
+  private Optional<Duration> retryAfter() {
     long millis = outcome.retryAfterMillis();
-    if (!outcome.isRejected() || millis < 0) {
-      return Optional.empty();
-    }
-    return millis > 0 ? Optional.of(Duration.ofMillis(millis)) : reset.map(time -> until(time, 0));
+    return outcome.isRejected() && millis > 0
+        ? Optional.of(Duration.ofMillis(millis))
+        : Optional.empty();
   }
 
   /** A span, unless it is 0, bounds the error of the client's wall clock. */
@@ -182,7 +178,7 @@ final class QuotaCall {
     } else {
       runtime.undecided(open).add(new RecordFailure(row.toIncrement(), cause), 1, note);
     }
-    QuotaResult failed = new QuotaResult(open, 0, 0, Optional.empty(), Optional.of(cause));
-    return new Decision(failed, Optional.empty(), Optional.empty(), 0);
+    return new Decision(
+        open, 0, 0, Optional.empty(), Optional.of(cause), Optional.empty(), Optional.empty(), 0);
   }
 }

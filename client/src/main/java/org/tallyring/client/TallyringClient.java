@@ -164,22 +164,7 @@ public final class TallyringClient implements AutoCloseable {
    * As {@link #decide(Increment, Quota)}, without blocking. Cancelling withdraws an unsent call.
    */
   public CompletableFuture<Decision> decideAsync(Increment increment, Quota quota) {
-    return quotaCall(increment, quota).future(decision -> decision);
-  }
-
-  /** As {@link #decide(String, String, Quota)}, with a result in minor units. */
-  public QuotaResult tryAcquire(String metric, String key, Quota quota) {
-    return decide(metric, key, quota).inMinorUnits();
-  }
-
-  /** As {@link #decide(Increment, Quota)}, with a result in minor units. */
-  public QuotaResult tryAcquire(Increment increment, Quota quota) {
-    return decide(increment, quota).inMinorUnits();
-  }
-
-  /** As {@link #decideAsync(Increment, Quota)}, with a result in minor units. */
-  public CompletableFuture<QuotaResult> tryAcquireAsync(Increment increment, Quota quota) {
-    return quotaCall(increment, quota).future(Decision::inMinorUnits);
+    return quotaCall(increment, quota).future();
   }
 
   private QuotaCall quotaCall(Increment increment, Quota quota) {
@@ -322,10 +307,8 @@ public final class TallyringClient implements AutoCloseable {
    * @throws TallyringException if an argument is invalid, no server is an aggregator, or no
    *     response arrives before the deadline
    */
-  @SuppressWarnings("deprecation")
   public TopK topK(String metric, WindowSelection window, int k) {
-    return reader.send(
-        new RankingRequests(reader.namespace()).top(TopKQuery.of(metric, window).k(k)));
+    return reader.send(TopK.request(reader.namespace(), metric, window, k));
   }
 
   /**
@@ -350,16 +333,6 @@ public final class TallyringClient implements AutoCloseable {
   public QueryWatch watch(Query query, Consumer<QueryResult> listener) {
     return new QueryWatch(
         reader.watch(new QueryCalls(reader.namespace(), query).watch(), listener));
-  }
-
-  /**
-   * Returns the earlier API for rankings.
-   *
-   * @deprecated use {@link #query}
-   */
-  @Deprecated(since = "0.4.0")
-  public Rankings rankings() {
-    return new Rankings(reader);
   }
 
   /** Returns the API for non-blocking reads. */

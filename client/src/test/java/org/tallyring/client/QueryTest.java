@@ -98,18 +98,10 @@ final class QueryTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // The deprecated queries scan too.
   void attemptTimeoutOfEveryScanExceedsTheServerTimeLimit() {
-    RankingRequests rankings = new RankingRequests("shop");
     WindowSelection day = WindowSelection.last(Duration.ofHours(24));
     List<ReadRequest<?, ?>> scans =
-        List.of(
-            new QueryCalls("shop", VIEWS).once(),
-            rankings.top(TopKQuery.of("views", day)),
-            rankings.rank("views", "lamp", day, 0),
-            rankings.page("views", day, 10, ""),
-            rankings.breakdown(BreakdownQuery.of("views", day).by("country")),
-            rankings.trending("views", 10));
+        List.of(new QueryCalls("shop", VIEWS).once(), TopK.request("shop", "views", day, 10));
 
     assertThat(scans)
         .allSatisfy(

@@ -16,7 +16,6 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -128,15 +127,6 @@ final class QuotaCallTest {
   }
 
   @Test
-  void tryAcquireReturnsMinorUnits() {
-    connect();
-    var call = client.tryAcquireAsync(Increment.of("revenue", "a"), PATIENT.timeout(NEVER));
-
-    assertThat(finish(call, Duration.ofMillis(50)))
-        .isEqualTo(new QuotaResult(true, 1, 4, Optional.empty(), Optional.empty()));
-  }
-
-  @Test
   void aDenialDescribesTheTightestLimit() {
     connect();
     Quota plan =
@@ -157,16 +147,6 @@ final class QuotaCallTest {
     assertThat(later.headers())
         .isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=3", "Retry-After", "3"));
     assertThat(never.headers()).isEqualTo(Map.of("RateLimit", "\"default\";r=3;t=30"));
-  }
-
-  @Test
-  void aSingleLimitWorksWithAnOlderShard() {
-    connect();
-    List<RecordBatch> sent = deny(QuotaDecision.newBuilder(), 1);
-
-    assertThat(acquire("clicks", "a", Quota.perWeek(7)).headers())
-        .isEqualTo(Map.of("RateLimit", "\"default\";r=0;t=1", "Retry-After", "1"));
-    assertThat(sent.get(0).getQuotas(0).getMaximum()).isEqualTo(7);
   }
 
   /** Denies calls at a count of 7, and collects their batches. */

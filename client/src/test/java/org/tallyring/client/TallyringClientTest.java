@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -102,32 +101,6 @@ final class TallyringClientTest {
       assertThat(first.join().total().count()).isEqualTo(1);
       watch.close();
       assertThat(watch.ended()).isCompleted();
-    }
-  }
-
-  @Test
-  @SuppressWarnings("deprecation")
-  void comparesARankingWithAnEarlierTime() {
-    cluster.start();
-    try (TallyringClient client =
-        connect(TallyringClient.builder().servers(cluster.startAggregator()).namespace("shop"))) {
-      client.record("clicks", "product-42");
-      client.flush();
-      TopKQuery query = TopKQuery.of("clicks", WindowSelection.allTime());
-      TopKQuery beside = query.compare(EarlierTime.WEEK);
-
-      TopK best = client.rankings().top(beside);
-
-      assertThat(best.compared())
-          .extracting(TopK.Compared::totalCount)
-          .isEqualTo(OptionalLong.of(3_000_000));
-      assertThat(best.items().get(0).compared())
-          .isEqualTo(new TopK.Standing(2, 1_000_000, BigDecimal.ZERO));
-      assertThat(client.rankings().top(beside.score("1*clicks")).items().get(0).compared())
-          .isEqualTo(new TopK.Standing(2, 0, BigDecimal.ONE));
-      assertThat(client.rankings().top(query).compared()).isNull();
-      assertThatThrownBy(() -> client.rankings().watch(beside, ranking -> {}))
-          .hasMessageContaining("compare cannot be used with Rankings.watch");
     }
   }
 

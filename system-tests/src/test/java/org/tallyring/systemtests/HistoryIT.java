@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -120,20 +121,19 @@ final class HistoryIT {
     return Files.write(processes.directory().resolve("events.csv"), lines);
   }
 
-  @SuppressWarnings("deprecation")
   private void assertCounts(Standalone cluster, String namespace) {
     try (TallyringClient client =
         TallyringClient.builder().servers(cluster.address()).namespace(namespace).build()) {
       WindowSelection day = WindowSelection.at(WindowLevel.DAY, Instant.ofEpochMilli(FIRST_MILLIS));
       assertThat(client.count("sales", List.copyOf(firstDay.keySet()), day).byKey())
           .isEqualTo(firstDay);
-      assertThat(client.rankings().rank("sales", "key-0", day, 0).count())
+      assertThat(
+              client.query(Query.of("sales").window(day).rankOf("key-0", 0)).rows().get(0).count())
           .isEqualTo(firstDay.get("key-0"));
     }
     assertCountries(cluster, namespace, countries);
   }
 
-  @SuppressWarnings("deprecation")
   private static void assertCountries(
       Standalone cluster, String namespace, Map<String, Long> expected) {
     cluster.api().awaitFreshRankings(namespace, "sales");
@@ -141,8 +141,7 @@ final class HistoryIT {
         TallyringClient.builder().servers(cluster.address()).namespace(namespace).build()) {
       Map<String, Long> counted = new TreeMap<>();
       client
-          .rankings()
-          .breakdown("sales", "country", WindowSelection.allTime(), 20)
+          .query(Query.of("sales").by("country").k(20))
           .rows()
           .forEach(row -> counted.put(row.value(), row.count()));
       assertThat(counted).isEqualTo(expected);

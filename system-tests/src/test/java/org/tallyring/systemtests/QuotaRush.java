@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.tallyring.client.Decision;
 import org.tallyring.client.Quota;
-import org.tallyring.client.QuotaResult;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -39,12 +39,12 @@ final class QuotaRush {
     try {
       for (int customer = 0; customer < CUSTOMERS || !ended.isDone(); customer++) {
         String key = prefix + customer;
-        List<CompletableFuture<QuotaResult>> calls =
+        List<CompletableFuture<Decision>> calls =
             IntStream.range(0, CALLERS)
                 .mapToObj(
                     caller ->
                         CompletableFuture.supplyAsync(
-                            () -> clients.get(caller % CLIENTS).tryAcquire("calls", key, quota),
+                            () -> clients.get(caller % CLIENTS).decide("calls", key, quota),
                             threads))
                 .toList();
         if (customer == CUSTOMERS / 3) {
@@ -61,14 +61,17 @@ final class QuotaRush {
   }
 
   /** Returns the number of allowed calls: the maximum, unless a month ended among them. */
-  private static long assertExact(List<QuotaResult> results) {
+  private static long assertExact(List<Decision> results) {
     assertThat(results).allMatch(result -> result.failure().isEmpty());
-    var months = results.stream().collect(Collectors.groupingBy(QuotaResult::resetTime));
-    for (List<QuotaResult> month : months.values()) {
-      assertThat(month.stream().filter(QuotaResult::allowed).map(QuotaResult::count))
+    var months = results.stream().collect(Collectors.groupingBy(Decision::resetTime));
+    for (List<Decision> month : months.values()) {
+      assertThat(
+              month.stream()
+                  .filter(Decision::allowed)
+                  .map(result -> result.decimalCount().longValueExact()))
           .containsExactlyInAnyOrderElementsOf(
               LongStream.rangeClosed(1, Math.min(MAXIMUM, month.size())).boxed().toList());
     }
-    return results.stream().filter(QuotaResult::allowed).count();
+    return results.stream().filter(Decision::allowed).count();
   }
 }

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.tallyring.client.Counts;
+import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
 import org.tallyring.client.WindowSelection;
@@ -80,7 +81,6 @@ final class AgingCounts {
    *
    * @return the differences
    */
-  @SuppressWarnings("deprecation")
   List<String> compare(TallyringClient client) {
     List<String> differences = new ArrayList<>();
     compareKeys(client, WindowSelection.allTime(), allTime, differences);
@@ -101,8 +101,7 @@ final class AgingCounts {
       IntStream.range(0, countries.length).forEach(i -> expected.put(country(i), countries[i]));
       Map<String, Long> counted = new TreeMap<>();
       client
-          .rankings()
-          .breakdown(METRIC, "country", WindowSelection.allTime(), countries.length)
+          .query(Query.of(METRIC).by("country").k(countries.length))
           .rows()
           .forEach(row -> counted.put(row.value(), row.count()));
       compareValue("countries", counted, expected, differences);

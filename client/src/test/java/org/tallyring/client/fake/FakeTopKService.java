@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import org.tallyring.proto.v1.AnswerLabel;
-import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.GetTopKResponse;
 import org.tallyring.proto.v1.RankedKey;
@@ -50,12 +49,6 @@ final class FakeTopKService extends TopKServiceGrpc.TopKServiceImplBase {
                         .setRank(response.getItemsCount() + 1)
                         .setKey(ByteString.copyFromUtf8(entry.getKey()))
                         .setCount(entry.getValue())));
-    if (request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED) {
-      response
-          .getItemsBuilderList()
-          .forEach(item -> item.getComparedBuilder().setRank(2).setCount(1_000_000));
-      response.getComparedBuilder().setTotalCount(3_000_000);
-    }
     responses.onNext(response.build());
     responses.onCompleted();
   }

@@ -15,18 +15,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.tallyring.client.Breakdown;
 import org.tallyring.client.Increment;
-import org.tallyring.client.KeyRank;
 import org.tallyring.client.MetricOptions;
 import org.tallyring.client.Query;
-import org.tallyring.client.RankingPage;
+import org.tallyring.client.QueryResult;
+import org.tallyring.client.QueryResult.Row;
+import org.tallyring.client.QueryWatch;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.client.TopK;
-import org.tallyring.client.TopKQuery;
-import org.tallyring.client.TopKWatch;
-import org.tallyring.client.Trending;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.testkit.Seed;
@@ -35,11 +31,11 @@ import org.tallyring.testkit.Waits;
 
 /** Tests the client's reads against a real aggregator. */
 @Tallyring(metrics = {"clicks", "views"})
-@SuppressWarnings("deprecation") // The deprecated API must keep working.
 @Tag(Tier.EXTENDED)
 final class ClientReadsIT {
 
   private static final WindowSelection ALL = WindowSelection.allTime();
+  private static final Query CLICKS = Query.of("clicks");
 
   @BeforeAll
   static void count(TallyringClient client) {
@@ -54,21 +50,31 @@ final class ClientReadsIT {
 
   @Test
   void ranksFilteredKeysByScore(TallyringClient client) {
-    TopKQuery query =
-        TopKQuery.of("clicks", ALL)
+    Query query =
+        CLICKS
+            .rankKeys()
             .k(2)
             .include("views")
             .where("clicks<30", "clicks>=10")
             .score("1*clicks+0.1*views");
 
-    TopK top = client.rankings().top(query);
+    QueryResult top = client.query(query);
 
-    assertThat(top.items())
-        .containsExactly(
-            new TopK.Item(1, "vase", 10, Map.of("views", 300L), new BigDecimal("40")),
-            new TopK.Item(2, "lamp", 20, Map.of("views", 0L), new BigDecimal("20")));
+    assertThat(ranking(top)).containsExactly("1 vase 10", "2 lamp 20");
+    assertThat(top.rows())
+        .map(Row::included)
+        .containsExactly(Map.of("views", 300L), Map.of("views", 0L));
+    assertThat(top.rows())
+        .map(row -> row.score().orElseThrow())
+        .containsExactly(new BigDecimal("40"), new BigDecimal("20"));
     assertThat(top.totalCount()).hasValue(60);
-    assertThat(client.async().top(query).join().items()).isEqualTo(top.items());
+    assertThat(ranking(client.async().query(query).join())).isEqualTo(ranking(top));
+  }
+
+  private static List<String> ranking(QueryResult result) {
+    return result.rows().stream()
+        .map(row -> row.rank() + " " + row.key() + " " + row.count())
+        .toList();
   }
 
   @Test
@@ -119,8 +125,9 @@ final class ClientReadsIT {
     client.record(Increment.builder("visits", "desk").label("country", "DE").build());
     client.flush();
 
-    assertThat(client.rankings().breakdownOf("visits", "desk", "country", ALL).rows())
-        .containsExactly(new Breakdown.Row("DE", 1));
+    assertThat(client.query(Query.of("visits").keys("desk").by("country")).rows())
+        .map(row -> Map.entry(row.value(), row.count()))
+        .containsExactly(Map.entry("DE", 1L));
     assertThatThrownBy(
             () -> client.namespaces().createMetric(server.namespace(), "visits", "device"))
         .isInstanceOfSatisfying(
@@ -131,24 +138,19 @@ final class ClientReadsIT {
 
   @Test
   void rankIncludesNeighbors(TallyringClient client) {
-    KeyRank rank = client.rankings().rank("clicks", "lamp", ALL, 1);
+    QueryResult rank = client.query(CLICKS.rankOf("lamp", 1));
 
-    assertThat(rank.rank()).isEqualTo(2);
-    assertThat(rank.total()).isEqualTo(3);
-    assertThat(rank.count()).isEqualTo(20);
-    assertThat(rank.above()).containsExactly(new RankingPage.Row(1, "desk", 30));
-    assertThat(rank.below()).containsExactly(new RankingPage.Row(3, "vase", 10));
-    assertThat(client.async().rank("clicks", "lamp", ALL, 1).join().rank()).isEqualTo(2);
+    assertThat(ranking(rank)).containsExactly("1 desk 30", "2 lamp 20", "3 vase 10");
+    assertThat(rank.total().keys()).hasValue(3);
   }
 
   @Test
   void pagesHaveAllKeysInOrder(TallyringClient client) {
-    RankingPage first = client.rankings().page("clicks", ALL, 2, "");
-    RankingPage second = client.rankings().page("clicks", ALL, 2, first.nextPageToken());
+    QueryResult first = client.query(CLICKS.rankKeys().page(2, ""));
+    QueryResult second = client.query(CLICKS.rankKeys().page(2, first.nextPageToken()));
 
-    assertThat(first.rows())
-        .containsExactly(new RankingPage.Row(1, "desk", 30), new RankingPage.Row(2, "lamp", 20));
-    assertThat(second.rows()).containsExactly(new RankingPage.Row(3, "vase", 10));
+    assertThat(ranking(first)).containsExactly("1 desk 30", "2 lamp 20");
+    assertThat(ranking(second)).containsExactly("3 vase 10");
     assertThat(second.nextPageToken()).isEmpty();
   }
 
@@ -157,30 +159,28 @@ final class ClientReadsIT {
     await()
         .untilAsserted(
             () ->
-                assertThat(client.rankings().trending("clicks", 10).items())
-                    .extracting(Trending.Item::key)
+                assertThat(client.query(CLICKS.rankKeys().trending()).rows())
+                    .extracting(Row::key)
                     .containsExactly("desk", "lamp", "vase"));
   }
 
   @Test
   void watchDeliversChanges(TallyringClient client) {
-    List<TopK> updates = new CopyOnWriteArrayList<>();
-    try (TopKWatch watch = client.rankings().watch(TopKQuery.of("views", ALL), updates::add)) {
+    List<QueryResult> updates = new CopyOnWriteArrayList<>();
+    try (QueryWatch watch = client.watch(Query.of("views").rankKeys(), updates::add)) {
       await().until(() -> !updates.isEmpty());
       client.record("views", "clock");
 
       await()
           .untilAsserted(
-              () ->
-                  assertThat(updates.get(updates.size() - 1).items())
-                      .contains(new TopK.Item(2, "clock", 1)));
+              () -> assertThat(ranking(updates.get(updates.size() - 1))).contains("2 clock 1"));
       assertThat(watch.ended()).isNotDone();
     }
   }
 
   @Test
   void watchOfAnUnknownMetricFailsWithTheReason(TallyringClient client) {
-    try (TopKWatch watch = client.rankings().watch(TopKQuery.of("returns", ALL), ranking -> {})) {
+    try (QueryWatch watch = client.watch(Query.of("returns").rankKeys(), ranking -> {})) {
       assertThatThrownBy(() -> watch.ended().join())
           .cause()
           .isInstanceOfSatisfying(

@@ -24,7 +24,6 @@ import org.tallyring.client.Increment;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
-import org.tallyring.client.TopKQuery;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.testkit.Tier;
 
@@ -58,7 +57,6 @@ final class OwnClusterIT {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
     void keepsCountsAndEventIdsAcrossRestarts(TallyringClient client, TallyringCluster cluster) {
       Increment click =
           Increment.builder("clicks", "oak-desk").eventId(UUID.randomUUID()).delta(3).build();
@@ -68,7 +66,7 @@ final class OwnClusterIT {
         cluster.startAgain();
         assertThat(client.recordAsync(click).join()).isEqualTo(RecordResult.DUPLICATE);
       }
-      assertThat(client.rankings().top(TopKQuery.of("clicks", WindowSelection.allTime())).items())
+      assertThat(client.topK("clicks", WindowSelection.allTime(), 10).items())
           .containsExactly(new TopK.Item(1, "oak-desk", 3));
     }
   }

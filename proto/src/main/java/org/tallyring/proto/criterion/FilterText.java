@@ -47,7 +47,6 @@ public final class FilterText {
   private static final String LIST_START = " ++((?i:not) ++)?(?i:in) *+\\(";
   private static final Pattern START =
       Pattern.compile(NAME + "(?:" + SIGN + "|" + LIST_START + ")");
-  private static final Pattern BASIC_START = Pattern.compile(PLAIN_NAME + "[<>=]");
   private static final Pattern COMPARISON = Pattern.compile(NAME + SIGN + "(.+)", Pattern.DOTALL);
   private static final Pattern LIST = Pattern.compile(NAME + LIST_START);
   private static final Pattern ELEMENT =
@@ -62,51 +61,29 @@ public final class FilterText {
    * @throws IllegalArgumentException if a filter is malformed
    */
   public static List<Filter> parse(String text) {
-    return parse(text, START, EXPECTED);
-  }
-
-  /**
-   * Parses the filters that TopKService can express: no {@code !=}, no lists and no compared time.
-   * After a comma, these are part of the preceding value.
-   *
-   * @param expected the rule that an error states
-   */
-  static List<Filter> parseBasic(String text, String expected) {
-    if (!BASIC_START.matcher(text).lookingAt()) {
-      throw malformed(text, expected);
-    }
-    return parse(text, BASIC_START, expected);
-  }
-
-  private static List<Filter> parse(String text, Pattern next, String expected) {
     List<Filter> filters = new ArrayList<>();
     int start = 0;
     do {
       Matcher list = LIST.matcher(text).region(start, text.length());
-      start =
-          1
-              + (list.lookingAt()
-                  ? list(text, list, filters)
-                  : comparison(text, start, next, expected, filters));
+      start = 1 + (list.lookingAt() ? list(text, list, filters) : comparison(text, start, filters));
     } while (start <= text.length());
     return filters;
   }
 
   /** Adds the filter that starts at an index, and returns where it ends. */
-  private static int comparison(
-      String text, int start, Pattern next, String expected, List<Filter> filters) {
+  private static int comparison(String text, int start, List<Filter> filters) {
     int end = text.indexOf(',', start);
-    while (end >= 0 && !next.matcher(text).region(end + 1, text.length()).lookingAt()) {
+    while (end >= 0 && !START.matcher(text).region(end + 1, text.length()).lookingAt()) {
       end = text.indexOf(',', end + 1);
     }
     String filter = text.substring(start, end < 0 ? text.length() : end);
     Matcher parts = COMPARISON.matcher(filter);
     if (!parts.matches()) {
-      throw malformed(filter, expected);
+      throw malformed(filter);
     }
     Filter.Operator operator = Objects.requireNonNull(SIGNS.get(parts.group(2)));
     if (isOrdering(operator) && !isNumber(parts.group(3))) {
-      throw malformed(filter, expected);
+      throw malformed(filter);
     }
     filters.add(
         Filter.newBuilder()
@@ -139,7 +116,7 @@ public final class FilterText {
         return element.end();
       }
     }
-    throw malformed(text.substring(head.start()), EXPECTED);
+    throw malformed(text.substring(head.start()));
   }
 
   /** Formats a filter in the syntax of {@link #parse}. */
@@ -220,7 +197,7 @@ public final class FilterText {
             .toList();
   }
 
-  static IllegalArgumentException malformed(String filter, String expected) {
-    return new IllegalArgumentException("where: " + filter + " (expected: " + expected + ")");
+  private static IllegalArgumentException malformed(String filter) {
+    return new IllegalArgumentException("where: " + filter + " (expected: " + EXPECTED + ")");
   }
 }

@@ -70,7 +70,6 @@ final class CombinedReads implements AutoCloseable {
    * @param severalKeys whether one of them requests the ranks of several keys
    * @return the errors of the reads that failed
    */
-  @SuppressWarnings("deprecation") // GetRank is released, and travels in rounds too.
   List<String> read(boolean severalKeys) {
     List<CompletableFuture<?>> reads = new ArrayList<>();
     for (int i = 0; i < BLOCKING_CALLERS / 2; i++) {
@@ -90,18 +89,9 @@ final class CombinedReads implements AutoCloseable {
               .async()
               .count(metric, List.of(key), WindowSelection.allTime())
               .thenAccept(found -> count.accept(found.byKey().getOrDefault(key, -1L))));
-      if (i % 3 == 0) {
-        LongConsumer ranked = expect("GetRank", key);
-        reads.add(
-            client
-                .async()
-                .rank(metric, key, WindowSelection.allTime(), 0)
-                .thenAccept(found -> ranked.accept(found.count())));
-      } else {
-        Consumer<QueryResponse> rank = expectRank(key);
-        reads.add(
-            client.async().query(rankOf(key)).thenAccept(found -> rank.accept(found.toProto())));
-      }
+      Consumer<QueryResponse> rank = expectRank(key);
+      reads.add(
+          client.async().query(rankOf(key)).thenAccept(found -> rank.accept(found.toProto())));
     }
     if (severalKeys) {
       reads.add(ranksOf(Stream.generate(this::anyKey).limit(RANKED_TOGETHER).toList()));

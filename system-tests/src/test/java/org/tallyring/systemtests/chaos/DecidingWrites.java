@@ -141,8 +141,9 @@ public final class DecidingWrites implements AutoCloseable {
         key + " quota",
         List.of(fits, add("calls", key, fits ? 1 : 0)),
         client
-            .tryAcquireAsync(Increment.of("calls", key), quota.timeout(DEADLINE))
-            .thenApply(result -> List.of(result.allowed(), result.count())));
+            .decideAsync(Increment.of("calls", key), quota.timeout(DEADLINE))
+            .thenApply(
+                result -> List.of(result.allowed(), result.decimalCount().longValueExact())));
 
     long value = random.nextLong(-ticket, ticket);
     record("max", key, value, Math::max);

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.tallyring.client.Decision;
 import org.tallyring.client.Increment;
 import org.tallyring.client.Quota;
-import org.tallyring.client.QuotaResult;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
@@ -100,13 +100,12 @@ public final class JavaDriver {
                         .thenApply(result -> recordInner(command, result))));
         case "acquire" -> {
           Quota quota = Quota.per(Long.parseLong(command[3]), WindowLevel.ALL);
-          QuotaResult result =
-              client.tryAcquire(command[1], key, quota.timeout(millis(command[4])));
+          Decision result = client.decide(command[1], key, quota.timeout(millis(command[4])));
           print(
               result.allowed() ? "allowed" : "denied",
               key,
-              Long.toString(result.count()),
-              Long.toString(result.remaining()));
+              result.decimalCount().toPlainString(),
+              result.decimalRemaining().toPlainString());
         }
         case "next" ->
             print(

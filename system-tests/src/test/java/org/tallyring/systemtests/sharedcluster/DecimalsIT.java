@@ -29,9 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.client.Counts;
 import org.tallyring.client.Increment;
+import org.tallyring.client.Query;
+import org.tallyring.client.QueryResult;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.client.TopK;
-import org.tallyring.client.TopKQuery;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Chromium;
@@ -190,20 +190,16 @@ final class DecimalsIT {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
   void javaGetsMinorUnitsWithTheScale() {
     try (TallyringClient client = client()) {
       Counts counts = client.count("revenue", List.of("lamp"), WindowSelection.allTime());
-      TopK top =
-          client
-              .rankings()
-              .top(TopKQuery.of("revenue", WindowSelection.allTime()).where("revenue<=800"));
+      QueryResult top = client.query(Query.of("revenue").rankKeys().where("revenue<=8"));
 
       assertThat(counts.byKey()).isEqualTo(Map.of("lamp", 3_998L));
       assertThat(counts.label().decimal(3_998)).hasToString("39.98");
       assertThat(top.label().scale()).isEqualTo(2);
       assertThat(top.totalCount()).hasValue(4_798);
-      assertThat(top.items()).extracting(TopK.Item::count).containsExactly(800L);
+      assertThat(top.rows()).extracting(QueryResult.Row::count).containsExactly(800L);
     }
   }
 
