@@ -27,6 +27,12 @@
       <version>1.85.1</version>
       <scope>runtime</scope>
     </dependency>
+    <!-- Parses the service config. gRPC itself depends on it. -->
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>2.14.0</version>
+    </dependency>
   </dependencies>
 
   <build>

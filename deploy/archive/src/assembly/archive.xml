@@ -62,6 +62,12 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>../../proto/src/main/resources</directory>
+      <outputDirectory>proto/src/main/resources</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>target/proto-imports</directory>
       <outputDirectory>proto/src/main/protobuf</outputDirectory>
       <fileMode>0644</fileMode>

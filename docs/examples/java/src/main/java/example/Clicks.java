@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.stream.Collectors.joining;
 
+import com.google.gson.Gson;
+import com.google.gson.reflect.TypeToken;
 import com.google.protobuf.ByteString;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
@@ -11,17 +13,25 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.Reader;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
+import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.RankedKey;
-import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RecordRequest;
 
 /**
  * Counts each word of standard input as a click, prints the new counts, and prints the top 3
@@ -33,6 +43,8 @@ import org.tallyring.proto.v1.RecordResponse;
 public final class Clicks {
 
   private static final String METRIC = "clicks";
+  private static final String SERVICE_CONFIG = "/org/tallyring/proto/grpc_service_config.json";
+  private static final SecureRandom RANDOM = new SecureRandom();
 
   private Clicks() {}
 
@@ -40,7 +52,7 @@ public final class Clicks {
     // One channel serves all threads for the life of the process.
     ManagedChannel channel = connect(args.length > 0 ? args[0] : "127.0.0.1:7070");
     String namespace = args.length > 1 ? args[1] : "default";
-    Counters counters = new Counters(channel, namespace, METRIC);
+    CounterServiceBlockingStub counters = CounterServiceGrpc.newBlockingStub(channel);
     GetTopKRequest top =
         GetTopKRequest.newBuilder().setNamespace(namespace).setMetric(METRIC).setK(3).build();
     Thread watcher = new Thread(new TopKWatcher(channel, top, Clicks::printRanking));
@@ -49,7 +61,7 @@ public final class Clicks {
       BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
       for (String line = input.readLine(); line != null; line = input.readLine()) {
         if (!line.isBlank()) {
-          click(counters, Arrays.stream(line.strip().split("\\s+")).toList());
+          click(counters, namespace, Arrays.stream(line.strip().split("\\s+")).toList());
         }
       }
     } finally {
@@ -65,9 +77,10 @@ public final class Clicks {
         ca == null
             ? InsecureChannelCredentials.create()
             : TlsChannelCredentials.newBuilder().trustManager(new File(ca)).build();
-    // Pings detect a dead connection, on which the watch would otherwise wait forever.
+    // Pings detect a dead connection, on which calls would otherwise wait without a retry.
     ManagedChannelBuilder<?> channel =
         Grpc.newChannelBuilder(server, credentials)
+            .defaultServiceConfig(serviceConfig())
             .keepAliveTime(30, SECONDS)
             .keepAliveTimeout(10, SECONDS);
     String token = System.getenv("TALLY_TOKEN");
@@ -80,20 +93,34 @@ public final class Clicks {
     return channel.build();
   }
 
-  private static void click(Counters counters, List<String> words) throws InterruptedException {
+  /** The default deadline and the retry policy, from the jar of tallyring-proto. */
+  private static Map<String, Object> serviceConfig() throws IOException {
+    try (Reader json =
+        new InputStreamReader(RecordRequest.class.getResourceAsStream(SERVICE_CONFIG), UTF_8)) {
+      return new Gson().fromJson(json, new TypeToken<Map<String, Object>>() {});
+    }
+  }
+
+  private static void click(
+      CounterServiceBlockingStub counters, String namespace, List<String> words) {
     List<ByteString> keys = words.stream().map(ByteString::copyFromUtf8).toList();
-    RecordResponse response = counters.increment(keys);
-    response
-        .getFailuresList()
-        .forEach(row -> System.out.println("not counted: " + row.getMessage()));
-    if (response.getFailuresCount() == 0) {
-      counters
-          .counts(keys)
-          .getCountsList()
-          .forEach(
-              each ->
-                  System.out.println(
-                      "count: " + each.getKey().toStringUtf8() + " " + each.getCount()));
+    // The idempotency key. gRPC's retries send the same request, so each click counts once.
+    byte[] id = new byte[16];
+    RANDOM.nextBytes(id);
+    RecordRequest.Builder clicks =
+        RecordRequest.newBuilder().setNamespace(namespace).setRequestId(ByteString.copyFrom(id));
+    keys.forEach(key -> clicks.addIncrementsBuilder().setMetric(METRIC).setKey(key));
+    try {
+      counters.record(clicks.build());
+    } catch (StatusRuntimeException failure) {
+      // Some clicks may have counted, so sending them with a new id could count them twice.
+      System.out.println("not acknowledged: " + failure.getMessage());
+      return;
+    }
+    GetCountsRequest.Builder read =
+        GetCountsRequest.newBuilder().setNamespace(namespace).setMetric(METRIC).addAllKeys(keys);
+    for (KeyCount each : counters.getCounts(read.build()).getCountsList()) {
+      System.out.println("count: " + each.getKey().toStringUtf8() + " " + each.getCount());
     }
   }
 

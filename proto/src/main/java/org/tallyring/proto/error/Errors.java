@@ -9,6 +9,7 @@ import com.google.protobuf.Message;
 import com.google.rpc.BadRequest;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
@@ -43,6 +44,10 @@ public final class Errors {
   private static final String ELLIPSIS = "…";
 
   private static final String REASON_PREFIX = "ERROR_REASON_";
+
+  /** A negative value stops the retry policy of the caller's channel; see gRFC A6. */
+  private static final Metadata.Key<String> RETRY_PUSHBACK =
+      Metadata.Key.of("grpc-retry-pushback-ms", Metadata.ASCII_STRING_MARSHALLER);
 
   private Errors() {}
 
@@ -166,7 +171,18 @@ public final class Errors {
       throw new IllegalArgumentException("status: OK (expected: an error)");
     }
     Status.Code known = Status.fromCodeValue(status.getCode()).getCode();
-    return StatusProto.toStatusRuntimeException(status.toBuilder().setCode(known.value()).build());
+    Metadata trailers = new Metadata();
+    if (known == Status.Code.RESOURCE_EXHAUSTED && !isBackpressure(reasonOf(status))) {
+      // A retry policy sees only the code, and a full disk or namespace does not pass by waiting.
+      trailers.put(RETRY_PUSHBACK, "-1");
+    }
+    return StatusProto.toStatusRuntimeException(
+        status.toBuilder().setCode(known.value()).build(), trailers);
+  }
+
+  private static boolean isBackpressure(ErrorReason reason) {
+    return reason == ErrorReason.ERROR_REASON_OVERLOADED
+        || reason == ErrorReason.ERROR_REASON_NAMESPACE_BUSY;
   }
 
   /** Strips the {@link CompletionException} wrappers from a failure. */

@@ -364,7 +364,8 @@ final class ClientArtifactsIT {
       type(example, "x".repeat(3_000));
       example.stdin().close();
       assertThat(example.awaitExit(TIMEOUT)).as(example.stdout() + example.stderr()).isZero();
-      assertThat(example.stdout()).contains("count: desk 3\n", "not counted: ");
+      assertThat(example.stdout())
+          .contains("count: desk 3\n", "not acknowledged: INVALID_ARGUMENT");
     }
   }
 

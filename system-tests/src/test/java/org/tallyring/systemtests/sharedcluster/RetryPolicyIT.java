@@ -3,6 +3,7 @@ package org.tallyring.systemtests.sharedcluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
@@ -14,19 +15,24 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.driver.PlainChannel;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.hash.KeyHash;
@@ -104,6 +110,32 @@ final class RetryPolicyIT {
       }
 
       assertThat(cluster.api().counts(shop.name(), "clicks", List.of(key))).containsEntry(key, 3L);
+    }
+  }
+
+  /** It has the status of an overload, which the shipped policy retries for 15 s. */
+  @Test
+  void aFullNamespaceFailsWithoutRetries() throws IOException {
+    try (Standalone cluster = Standalone.shared(processes);
+        PlainChannel channel = new PlainChannel(cluster.address(), Credentials.NONE)) {
+      Tenant shop = new Tenant(cluster).create("'metrics':['clicks'],'max_keys':1");
+      AtomicInteger calls = new AtomicInteger();
+      await()
+          .untilAsserted(
+              () -> {
+                String id = "request-%08d".formatted(calls.incrementAndGet());
+                RecordRequest request =
+                    RecordRequest.newBuilder()
+                        .setNamespace(shop.name())
+                        .setRequestId(ByteString.copyFromUtf8(id))
+                        .addIncrements(click(id, ""))
+                        .build();
+                assertThatThrownBy(
+                        () -> CounterServiceGrpc.newBlockingStub(channel).record(request))
+                    .hasMessageStartingWith("RESOURCE_EXHAUSTED");
+              });
+
+      assertThat(channel.retries()).isZero();
     }
   }
 
