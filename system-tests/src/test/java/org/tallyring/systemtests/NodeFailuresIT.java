@@ -106,9 +106,11 @@ final class NodeFailuresIT {
     startAndCompare();
   }
 
+  /** The two share a kill, because each restart of a node is slow. */
   @Test
-  void aVoterWithoutItsVolumeDoesNotElectALaggingOne() throws IOException {
-    cluster.role("node-3").kill9();
+  void plainStubsCountOnceInAFailoverAndAVoterWithoutItsVolumeDoesNotElectALaggingOne()
+      throws Exception {
+    StubFailoverScenario.run(cluster);
     // With such files, it would not be empty at its next start without the volume.
     assertThat(new MachineDisk(cluster, "bookie-3").failUnmounted()).isEmpty();
     write();
