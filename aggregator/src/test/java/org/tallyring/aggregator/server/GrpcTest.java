@@ -740,6 +740,25 @@ final class GrpcTest {
     reflection.onCompleted();
   }
 
+  /** Without them, {@code grpcurl} cannot print the reason of an error. */
+  @Test
+  void reflectionResolvesEveryErrorDetail() throws Exception {
+    var call =
+        ServerReflectionGrpc.newBlockingV2Stub(running.channel)
+            .withDeadlineAfter(TIMEOUT)
+            .serverReflectionInfo();
+    for (String type :
+        List.of(
+            "google.rpc.ErrorInfo",
+            "google.rpc.RetryInfo",
+            "google.rpc.BadRequest",
+            "tallyring.v1.RecordSummary")) {
+      call.write(ServerReflectionRequest.newBuilder().setFileContainingSymbol(type).build());
+      assertThat(call.read().hasFileDescriptorResponse()).as(type).isTrue();
+    }
+    call.halfClose();
+  }
+
   /** As {@code grpcurl describe} does: one stream, and each request after the last response. */
   @Test
   void reflectionRespondsOnceToEachRequest() throws Exception {
