@@ -40,8 +40,8 @@ final class CsvResponse {
    * Streams all pages of a ranking, as fast as the client reads them. A failure after the first
    * page aborts the response, so that the client cannot take it for complete.
    */
-  CompletableFuture<HttpResponse> stream(ServiceRequestContext context, Queries queries) {
-    CompleteRanking ranking = new CompleteRanking(request);
+  CompletableFuture<HttpResponse> stream(
+      ServiceRequestContext context, Queries queries, CompleteRanking ranking) {
     long timeoutMillis = context.requestTimeoutMillis();
     Supplier<CompletableFuture<QueryResponse>> nextPage =
         () -> {

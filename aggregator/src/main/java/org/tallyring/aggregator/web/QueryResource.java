@@ -290,7 +290,7 @@ final class QueryResource {
     CsvResponse table = new CsvResponse(request, spreadsheet);
     CompletableFuture<HttpResponse> response =
         complete
-            ? table.stream(context, queries)
+            ? table.stream(context, queries, new CompleteRanking(request, queryParameters))
             : queries.run(
                 request,
                 result ->

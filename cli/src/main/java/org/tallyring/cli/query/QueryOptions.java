@@ -66,7 +66,8 @@ final class QueryOptions {
           Object value = option.getValue();
           if (value instanceof List<?> list) {
             values.put(parameter, list.stream().map(String::valueOf).toList());
-          } else if (value != null && !value.equals(false)) {
+          } else if (value != null
+              && (!value.equals(false) || !option.originalStringValues().isEmpty())) {
             values.put(parameter, List.of(value.toString()));
           }
         });

@@ -43,7 +43,7 @@ public final class RankingCommand extends QueryCommand {
       return super.run(connection, request);
     }
     ResultPrinter printer = new ResultPrinter(console, format);
-    CompleteRanking ranking = new CompleteRanking(request);
+    CompleteRanking ranking = new CompleteRanking(request, options.values());
     while (ranking.next().isPresent()) {
       try {
         printer.printPart(

@@ -16,7 +16,8 @@ import org.tallyring.proto.v1.QueryRow;
  *
  * <p>A row whose ranked metric is 0 is listed if an included metric is not, so that the sums of the
  * columns equal the totals. For that it queries all keys with {@code zeros}, drops the empty rows,
- * and applies ranks and the offset to the rest.
+ * and applies ranks and the offset to the rest. An explicit {@code zeros=false} lists only the
+ * ranked rows.
  *
  * <p>The earlier rank of a comparison still counts all keys. A ranking by a value or a ratio lists
  * only the keys that have one.
@@ -31,11 +32,12 @@ public final class CompleteRanking {
   private long lastRank;
   private long lastRankWithZeros;
 
-  /** Starts with the query of the first page. */
-  public CompleteRanking(QueryRequest request) {
+  /** Starts with the query of the first page, and the parameters that it was parsed from. */
+  public CompleteRanking(QueryRequest request, Map<String, List<String>> parameters) {
     this.request = request;
     start(
         !request.getZeros()
+            && !parameters.getOrDefault("zeros", List.of()).contains("false")
             && (request.getIncludeCount() > 0 || request.getScoreCount() > 0)
             && !request.hasRatio()
             && request.getByList().stream().allMatch("key"::equals)

@@ -71,6 +71,8 @@ final class CompleteRankingIT {
           sold | include=seen&ties=equal          | 1,a,5,0 2,b,0,2 2,y,0,1 4,z,-4,0
           sold | include=seen&offset=3            | 4,z,-4,0
           sold | include=seen&ties=equal&offset=2 | 2,y,0,1 4,z,-4,0
+          sold | include=seen&zeros=false         | 1,a,5,0 2,z,-4,0
+          sold | score=2*seen&zeros=false         | 1,b,0,4 2,y,0,2
           sold | include=high                     | 1,a,5,7 2,b,0,3 3,z,-4,
           sold | score=2*seen                     | 1,b,0,4 2,y,0,2 3,a,5,0 4,z,-4,0
           sold | score=2*high                     | 1,a,5,14 2,b,0,6
