@@ -48,7 +48,7 @@ export function general(route: Route, parameters: Parameters): Query {
   const byLabel = String(by ?? "weekday")
     .split(",")
     .some((name) => name !== "weekday" && name !== "hour_of_day");
-  const hasTime = (window ?? last ?? start) !== undefined || ["week", "quarter", "year"].includes(String(step));
+  const hasTime = (window ?? last ?? start) !== undefined || /^(week|month|quarter|year)$/.test(String(step));
   const defaults: Record<Route, Parameters> = {
     "top-k": { by: "key", k: key ? 1_000 : 10, key },
     ranking: { page_size: 100, key },

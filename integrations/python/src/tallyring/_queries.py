@@ -21,7 +21,7 @@ D = TypeVar("D")
 TIMEOUT = 15.0
 # A longer query is sent in a body. nginx limits a URI to 8 KiB by default.
 _MAX_QUERY_IN_URI = 6_000
-_LONG_STEPS = ("week", "quarter", "year")
+_LONG_STEPS = ("week", "month", "quarter", "year")
 _KEY_LISTS = ("key", "except")
 
 

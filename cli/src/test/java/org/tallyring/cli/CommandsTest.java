@@ -159,9 +159,17 @@ final class CommandsTest {
 
   @Test
   void aSeriesHasARowForEveryStep() {
-    run("record", "a", "--delta", "4");
+    cluster
+        .queries()
+        .respond(
+            """
+        namespace: "default" metric: "clicks" dimensions { kind: KIND_TIME }
+        label { window: WINDOW_HOUR start_time { seconds: 1341381600 } end_time { seconds: 1341388800 }
+          as_of_time { seconds: 1000000000 } exact: true ranges_total: 2 ranges_included: 2 }
+        total { rows { start_time { seconds: 1341381600 } count: 4 } rows { start_time { seconds: 1341385200 } count: 0 } }
+        """);
     String[] series = {
-      "series", "a", "--step", "hour", "--start", "2012-07-04T06:30", "--end", "2012-07-04T08"
+      "series", "a", "--step", "hour", "--start", "2012-07-04T06:00", "--end", "2012-07-04T08"
     };
 
     assertThat(run(with(series, "--output", "tsv")).out())
@@ -181,21 +189,10 @@ final class CommandsTest {
                 + "\"ranges_total\":2,\"ranges_included\":2,"
                 + "\"namespace\":\"default\",\"metric\":\"clicks\",\"id\":\"a\",\"points\":["
                 + "{\"start\":\"2012-07-04T06:00:00Z\",\"count\":4},{\"start\":\"2012-07-04T07:00:00Z\",\"count\":0}]}\n");
-    assertThat(run("series", "a", "--output", "tsv").outLines()).hasSize(24);
-    assertThat(
-            run(
-                    "series",
-                    "a",
-                    "--step",
-                    "month",
-                    "--last",
-                    "31d",
-                    "--end",
-                    "2012-03",
-                    "--output",
-                    "tsv")
-                .outLines())
-        .containsExactly("2012-01-01T00:00:00Z\t4", "2012-02-01T00:00:00Z\t0");
+    run("series", "a");
+    assertThat(cluster.queries().last().getWindow().getLast().getSeconds()).isEqualTo(86_400);
+    run("series", "a", "--step", "month");
+    assertThat(cluster.queries().last().getWindow().hasLast()).isFalse();
   }
 
   private static String[] with(String[] arguments, String... more) {

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.recording.BatchExpander;
-import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.Bookie;
@@ -56,8 +55,6 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
-import org.tallyring.proto.v1.GetSeriesRequest;
-import org.tallyring.proto.v1.GetSeriesResponse;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.GetStatusRequest;
@@ -92,7 +89,6 @@ import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
-import org.tallyring.proto.v1.SeriesPoint;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 import org.tallyring.proto.v1.SetNamespaceLimitsResponse;
 import org.tallyring.proto.v1.SetThresholdRequest;
@@ -110,12 +106,8 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.testkit.Waits;
-import org.tallyring.topology.window.BucketWidth;
-import org.tallyring.topology.window.Interval;
-import org.tallyring.topology.window.WindowLevel;
 
 /**
  * An in-memory fake of a cluster's public gRPC API. One shard owns both ranges and also serves
@@ -539,30 +531,6 @@ final class FakeCluster implements AutoCloseable {
                   .setCount(
                       count(request.getNamespace(), request.getMetric(), key.toStringUtf8())));
         }
-      }
-      respond(observer, response.build());
-    }
-
-    /** Returns the whole count in the first bucket. */
-    @Override
-    public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
-      Interval period = Selections.period(request, BucketWidth.MINUTE, System.currentTimeMillis());
-      WindowLevel step = period.level();
-      long start = period.startMillis();
-      long end = period.endMillis();
-      GetSeriesResponse.Builder response =
-          GetSeriesResponse.newBuilder()
-              .setLabel(
-                  label()
-                      .setWindow(request.getStep())
-                      .setStartTime(ProtoTimes.timestamp(start))
-                      .setEndTime(ProtoTimes.timestamp(step.endAtOrAfter(end))));
-      long count =
-          count(request.getNamespace(), request.getMetric(), request.getKey().toStringUtf8());
-      for (; start < end; start = step.end(start)) {
-        response.addPoints(
-            SeriesPoint.newBuilder().setStartTime(ProtoTimes.timestamp(start)).setCount(count));
-        count = 0;
       }
       respond(observer, response.build());
     }

@@ -216,18 +216,7 @@ public final class Queries {
         .map(
             lookup ->
                 callOwner(request, CounterServiceGrpc.getGetCountsMethod(), lookup, abandoned)
-                    .thenApply(counts -> DirectLookups.result(request, counts)))
-        .or(
-            () ->
-                DirectLookups.series(request)
-                    .map(
-                        lookup ->
-                            callOwner(
-                                    request,
-                                    CounterServiceGrpc.getGetSeriesMethod(),
-                                    lookup,
-                                    abandoned)
-                                .thenApply(series -> DirectLookups.result(request, series))));
+                    .thenApply(counts -> DirectLookups.result(request, counts)));
   }
 
   private <Q, R> CompletableFuture<R> callOwner(

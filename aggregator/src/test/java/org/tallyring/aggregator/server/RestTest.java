@@ -221,10 +221,11 @@ final class RestTest {
         .isEqualTo(
             """
             {"window":"hour",\
-            "start":"2026-01-15T08:00:00Z","end":"2026-01-15T11:00:00Z","as_of":null,\
+            "start":"2026-01-15T07:30:00Z","end":"2026-01-15T10:30:00Z","as_of":"2026-01-15T10:30:00Z",\
             "final":false,"revision":0,"exact":true,"ranges_total":1,"ranges_included":1,\
             "namespace":"default","metric":"clicks","id":"c",\
-            "points":[{"start":"2026-01-15T08:00:00Z","count":0},\
+            "points":[{"start":"2026-01-15T07:30:00Z","count":0},\
+            {"start":"2026-01-15T08:00:00Z","count":0},\
             {"start":"2026-01-15T09:00:00Z","count":9},\
             {"start":"2026-01-15T10:00:00Z","count":0}]}\
             """);

@@ -143,7 +143,7 @@ record ParameterHelp(String valueLabel, String description) {
 
   private static String last(QueryForm form) {
     return form == QueryForm.SERIES
-        ? "Instead of --start: the length of the series, such as 48h. Default: 1d, or all time with a step of week, quarter or year."
+        ? "Instead of --start: the length of the series, such as 48h. Default: 1d, or all time with a step of week, month, quarter or year."
         : "Instead of --window: a sliding span of at most 400 days, such as 90s or 7d. The result states the whole buckets that it covers.";
   }
 

@@ -1,21 +1,11 @@
 package org.tallyring.cli.query;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.output.Console;
-import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.QueryRequest;
-import org.tallyring.proto.v1.QueryResponse;
-import org.tallyring.proto.v1.Window;
-import org.tallyring.proto.window.Selections;
-import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.text.QueryForm;
-import org.tallyring.topology.window.BucketWidth;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -23,7 +13,7 @@ import picocli.CommandLine.Parameters;
     name = "series",
     description = {
       "Shows the counts of a key, or the total of all keys, step by step.",
-      "Each step is counted as a whole. A step in progress has its count so far."
+      "The first and the last step are clipped to the selected time, so the steps add up to its total. A step in progress has its count so far."
     },
     footer = {
       "",
@@ -45,38 +35,8 @@ public final class SeriesCommand extends QueryCommand {
 
   @Override
   QueryRequest.Builder request() {
-    QueryRequest.Builder request =
-        options.parse(
-            options.values(),
-            key == null ? ByteString.EMPTY : ByteString.copyFrom(NameArguments.key(key)));
-    DirectLookups.series(request.build()).ifPresent(SeriesCommand::checkPeriod);
-    return request;
-  }
-
-  /** An empty or too long period is a usage error. Only the server knows the base resolution. */
-  private static void checkPeriod(GetSeriesRequest series) {
-    if (series.getStep() != Window.WINDOW_BUCKET) {
-      try {
-        Selections.period(series, BucketWidth.MINUTE, System.currentTimeMillis());
-      } catch (StatusRuntimeException invalid) {
-        throw CliException.usage(String.valueOf(invalid.getStatus().getDescription()));
-      }
-    }
-  }
-
-  /** Uses the direct lookup where there is one, because shards serve it too. */
-  @Override
-  QueryResponse query(ServerConnection connection, QueryRequest request) {
-    return DirectLookups.series(request)
-        .map(
-            series ->
-                connection.call(
-                    CounterServiceGrpc.newBlockingStub(connection.channel()),
-                    stub -> stub.getSeries(series)))
-
-        // Only a query returns sampling errors.
-        .filter(series -> !series.getLabel().getSampled())
-        .map(series -> DirectLookups.result(request, series))
-        .orElseGet(() -> super.query(connection, request));
+    return options.parse(
+        options.values(),
+        key == null ? ByteString.EMPTY : ByteString.copyFrom(NameArguments.key(key)));
   }
 }

@@ -16,7 +16,7 @@ import org.tallyring.topology.window.Resolved;
  *
  * @param label the part of the response metadata that describes the time
  * @param endMillis the end of the last bucket that is read
- * @param starts the start of each step of a series or cohort
+ * @param starts the start of each step of a series or cohort; the first may be clipped
  * @param earlier the scan of the compared period; null without one, and if it has expired
  */
 public record TimedScan(
@@ -48,7 +48,9 @@ public record TimedScan(
         label.toBuilder()
             .clearBucket()
             .setWindow(step == Window.WINDOW_BUCKET ? label.getBucket() : step);
-    if (request.hasStepLength()) {
+    if (step != Window.WINDOW_BUCKET) {
+      series.clearBucketLength();
+    } else if (request.hasStepLength()) {
       series.setWindow(Window.WINDOW_BUCKET).setBucketLength(request.getStepLength());
     }
     return new TimedScan(

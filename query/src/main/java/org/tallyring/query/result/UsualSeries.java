@@ -50,14 +50,15 @@ public final class UsualSeries {
     fromMillis =
         Math.max(
             time.extent().orElseThrow().firstHourMillis(time.width()), time.kept().from(level));
-    Interval first = time.width().window(level, series.starts().get(0));
+    Interval first = step(series.starts().get(0));
     // A clock change can move the history of a later step one step further back.
     long oldest =
         new UsualHistory(first.before(), UsualHistory.DEFAULT_WEEKS, Long.MIN_VALUE)
             .windows().stream().mapToLong(Interval::startMillis).min().orElseThrow();
     earlier =
         Stream.iterate(
-                first.before(),
+                // Later steps learn from the whole of a clipped step.
+                first.startMillis() < series.starts().get(0) ? first : first.before(),
                 step -> step.startMillis() >= Math.max(oldest, fromMillis),
                 Interval::before)
             .toList();
@@ -107,6 +108,10 @@ public final class UsualSeries {
     int young = 0;
     for (QueryRow point : response.getTotal().getRowsList()) {
       Interval step = step(point);
+      if (isClipped(step)) {
+        points.add(point);
+        continue;
+      }
       counts.put(step.startMillis(), point.getCount());
       double variance = point.getSamplingError() * point.getSamplingError();
       variances.put(step.startMillis(), variance);
@@ -142,7 +147,17 @@ public final class UsualSeries {
   }
 
   private Interval step(QueryRow point) {
-    return time.width().window(level, ProtoTimes.millis(point.getStartTime()));
+    return step(ProtoTimes.millis(point.getStartTime()));
+  }
+
+  private Interval step(long timeMillis) {
+    return time.width().window(level, time.width().start(level, timeMillis));
+  }
+
+  /** Whether a step's point lacks a part of its past, so that it would look like a drop. */
+  private boolean isClipped(Interval step) {
+    return step.startMillis() < series.starts().get(0)
+        || series.endMillis() < Math.min(step.endMillis(), time.nowMillis());
   }
 
   private QueryRow withUsual(QueryRow point, Usual usual) {
@@ -166,6 +181,9 @@ public final class UsualSeries {
                         || (point.getScoreMicros() <= -min
                             && step(point).endMillis() <= finalUntil))
             .toList();
+    if (points.stream().anyMatch(point -> isClipped(step(point)))) {
+      result.addNotes("steps that are only partly in the selected time were not examined");
+    }
     if (unusual.size() > plan.k()) {
       result.addNotes(
           "these are the " + plan.k() + " most unusual of " + unusual.size() + " steps");

@@ -149,6 +149,7 @@ public enum QueryForm {
     if (window.getWindow() == Window.WINDOW_UNSPECIFIED
         && !window.hasLast()
         && !window.hasStartTime()
+        && request.getStep() != Window.WINDOW_MONTH
         && Windows.period(request.getStep()).isEmpty()) {
       QueryParameters.setLast(window, DEFAULT_SERIES_LENGTH);
     }

@@ -106,15 +106,13 @@ final class QueryValidatorTest {
 
   @ParameterizedTest
   @CsvSource({
-    "key=a, true, false", "key=a&last=24h, true, false", "key=a&window=week, false, false",
-        "key=a&start=2024-03-01, false, false",
-    "key=a&key=b, false, false", "key=a&where=country=DE, false, false",
-        "key=a&step=hour&last=24h, false, true", "key=a&step=week&last=70d, false, false"
+    "key=a, true", "key=a&last=24h, true", "key=a&window=week, false",
+    "key=a&start=2024-03-01, false", "key=a&key=b, false", "key=a&where=country=DE, false",
+    "key=a&step=hour&last=24h, false"
   })
-  void looksUpOnlyThePlainCountOrSeriesOfOneKey(String query, boolean count, boolean series) {
+  void looksUpOnlyThePlainCountOfOneKey(String query, boolean count) {
     QueryRequest request = Fixtures.plan(query).request();
 
     assertThat(DirectLookups.counts(request).isPresent()).isEqualTo(count);
-    assertThat(DirectLookups.series(request).isPresent()).isEqualTo(series);
   }
 }

@@ -21,6 +21,7 @@ import org.tallyring.proto.window.Calendars;
 import org.tallyring.query.Fixtures;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.WindowLevel;
 
 final class TimePlannerTest {
 
@@ -56,20 +57,93 @@ final class TimePlannerTest {
   }
 
   @Test
-  void aSeriesConsistsOfWholeSteps() {
+  void theEdgeStepsOfASeriesAreClipped() {
     TimedScan series = plan("step=week&start=2024-02-21&end=2024-02-28T05");
 
-    assertThat(series.starts())
-        .containsExactly(
-            Fixtures.millis("2024-02-19T00:00:00Z"), Fixtures.millis("2024-02-26T00:00:00Z"));
-    assertTiles(
-        series.scan().getPeriod(),
-        Fixtures.millis("2024-02-19T00:00:00Z"),
-        Fixtures.millis("2024-03-04T00:00:00Z"));
-    assertTiles(
-        series.scan().getSlices(1),
-        Fixtures.millis("2024-02-26T00:00:00Z"),
-        Fixtures.millis("2024-03-04T00:00:00Z"));
+    assertThat(series.starts()).containsExactly(at("02-21T00:00"), at("02-26T00:00"));
+    assertTiles(series.scan().getSlices(0), at("02-21T00:00"), at("02-26T00:00"));
+    assertTiles(series.scan().getSlices(1), at("02-26T00:00"), at("02-28T05:00"));
+  }
+
+  /** Any time of day, because the clock decides how a span meets its steps. */
+  @Test
+  void theStepsOfAnyTimeTileTheTimeOfItsTotal() {
+    Random random = new Random(140);
+    for (int i = 0; i < 500; i++) {
+      long now = Fixtures.NOW + random.nextLong(400 * 24 * HOUR);
+      long start = now - random.nextLong(20 * HOUR, 30 * 24 * HOUR);
+      List<String> times =
+          List.of(
+              "last=24h",
+              "last=7d",
+              "last=90m&at=sealed",
+              "window=week&at=current",
+              "window=month",
+              "align=around&start=" + start + "&end=" + (start + random.nextLong(1, 19 * HOUR)));
+      List<String> steps = List.of("hour", "6h", "day", "2d", "week", "month", "quarter", "year");
+      String time = times.get(random.nextInt(times.size()));
+      String query = time + "&step=" + steps.get(random.nextInt(steps.size()));
+      KeptBuckets kept =
+          KeptBuckets.EVERYTHING.butOf(WindowLevel.MINUTE, now / 60_000 * 60_000 - 26 * HOUR);
+      TimedScan total = plan(time, now, kept);
+      TimedScan series = plan(query.replace("align=around&", ""), now, kept);
+
+      Period.Builder all = Period.newBuilder();
+      series.scan().getSlicesList().forEach(all::mergeFrom);
+      long first = total.label().getStartTime().getSeconds() * 1_000;
+      assertThat(series.starts().get(0)).as("%s at %d", query, now).isEqualTo(first);
+      assertTiles(all.build(), first, total.endMillis());
+      assertTiles(series.scan().getPeriod(), first, total.endMillis());
+      assertThat(series.label().getWider()).isEqualTo(total.label().getWider());
+    }
+  }
+
+  @Test
+  void aSeriesReportsThatExpiredBucketsWidenIt() {
+    TimedScan series =
+        plan(
+            "step=month&start=2024-01-10T05&end=2024-02-20",
+            Fixtures.NOW,
+            KeptBuckets.EVERYTHING
+                .butOf(WindowLevel.MINUTE, at("03-12T00:00"))
+                .butOf(WindowLevel.HOUR, at("03-01T00:00")));
+
+    assertTiles(series.scan().getSlices(0), at("01-10T00:00"), at("02-01T00:00"));
+    assertThat(series.label().getWider()).isTrue();
+    assertThat(series.notes())
+        .singleElement()
+        .asString()
+        .startsWith("the result covers 2024-01-10T00:00:00Z to 2024-02-20T00:00:00Z");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "step=hour&last=24h&compare=period, 03-11T12:30, 03-12T12:30",
+    "step=day&last=7d&compare=period, 02-28T12:30, 03-06T12:30",
+    "step=6h&last=24h&compare=week, 03-05T12:30, 03-06T12:30",
+    "step=week&window=month&at=2024-02&compare=week, 01-25T00:00, 02-23T00:00",
+    "step=month&start=2024-03-05&end=2024-03-31&compare=period, 02-05T00:00, 02-29T00:00"
+  })
+  void aClippedStepIsComparedWithTheSamePartOfTheEarlierStep(
+      String query, String start, String end) {
+    Period.Builder all = Period.newBuilder();
+    Objects.requireNonNull(plan(query).earlier()).scan().getSlicesList().forEach(all::mergeFrom);
+
+    assertTiles(all.build(), at(start), at(end));
+  }
+
+  @Test
+  void aClippedStepHasNoComparisonIfTheSamePartHasExpired() {
+    KeptBuckets kept = KeptBuckets.EVERYTHING.butOf(WindowLevel.MINUTE, at("03-12T10:30"));
+    TimedScan series = plan("step=hour&last=2h&compare=week", Fixtures.NOW, kept);
+
+    assertThat(Objects.requireNonNull(series.earlier()).scan().getSlicesList())
+        .map(Period::getAddedCount)
+        .containsExactly(0, 1, 0);
+  }
+
+  private static long at(String time) {
+    return Fixtures.millis("2024-" + time + ":00Z");
   }
 
   @ParameterizedTest
@@ -100,13 +174,17 @@ final class TimePlannerTest {
       for (LocalDate day : List.of(change, change.plusDays(7))) {
         String query =
             "compare=week&step=%dm&start=%s&end=%s"
-                .formatted(minutes, day.minusDays(1), day.plusDays(2));
+                .formatted(minutes, day.minusDays(3), day.plusDays(4));
         QueryPlan plan = QueryValidator.validate(Fixtures.plan(query).request(), namespace);
         TimedScan present =
             TimePlanner.plan(
                 plan, Timeline.of(plan, Fixtures.NOW, KeptBuckets.EVERYTHING, Optional.empty()));
         for (int i = 0; i < present.starts().size(); i++) {
           long start = present.starts().get(i);
+          if (i == 0 || i == present.starts().size() - 1) {
+            // These may be clipped.
+            continue;
+          }
           long length = minutes * 60_000;
           long from = local(zone, start) / length * length - 168 * HOUR;
           long first = start - 240 * HOUR;
@@ -169,9 +247,12 @@ final class TimePlannerTest {
   }
 
   private static TimedScan plan(String query) {
+    return plan(query, Fixtures.NOW, KeptBuckets.EVERYTHING);
+  }
+
+  private static TimedScan plan(String query, long nowMillis, KeptBuckets kept) {
     QueryPlan plan = Fixtures.plan(query);
-    return TimePlanner.plan(
-        plan, Timeline.of(plan, Fixtures.NOW, KeptBuckets.EVERYTHING, Optional.empty()));
+    return TimePlanner.plan(plan, Timeline.of(plan, nowMillis, kept, Optional.empty()));
   }
 
   private static void assertTiles(Period period, long startMillis, long endMillis) {

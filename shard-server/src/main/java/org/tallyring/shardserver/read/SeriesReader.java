@@ -26,7 +26,9 @@ import org.tallyring.proto.window.Selections;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.SeriesPeriod;
 
 /** Serves GetSeries from the key's range, locally or through its owner. */
 public final class SeriesReader {
@@ -57,7 +59,7 @@ public final class SeriesReader {
                           found ->
                               response(
                                   namespace,
-                                  request.getMetric(),
+                                  request,
                                   period,
                                   found.orElseThrow(
                                       () ->
@@ -176,15 +178,34 @@ public final class SeriesReader {
     }
   }
 
+  /** Whether the whole buckets reach beyond the requested time. Only a query clips them. */
+  private static boolean isWider(GetSeriesRequest request, Interval period, long startMillis) {
+    Calendar calendar = period.width().calendar();
+    long start =
+        request.hasLast()
+            ? SeriesPeriod.start(
+                period.level(),
+                period.width(),
+                ProtoTimes.duration(request.getLast()),
+                period.endMillis())
+            : Selections.time(request.getStartTime(), request.getLocalStart(), calendar);
+    return startMillis < start
+        || (request.hasEndTime()
+            && Selections.time(request.getEndTime(), request.getLocalEnd(), calendar)
+                < period.endMillis());
+  }
+
   private static GetSeriesResponse.Builder response(
       NamespaceDefinition namespace,
-      String metric,
+      GetSeriesRequest request,
       Interval period,
       QuerySeriesResponse found,
       long now) {
+    String metric = request.getMetric();
     AnswerLabel.Builder label =
         Selections.label(period, false)
             .setStartTime(ProtoTimes.timestamp(found.getStartMillis()))
+            .setWider(isWider(request, period, found.getStartMillis()))
             .setAsOfTime(ProtoTimes.timestamp(now))
             .setFinal(period.endMillis() + Namespaces.latenessMillis(namespace) <= now)
             .setRevision(found.getRevision())

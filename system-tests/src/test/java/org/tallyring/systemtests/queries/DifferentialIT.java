@@ -341,7 +341,7 @@ final class DifferentialIT {
         assertDeskdrop(
             "metrics/view/cohorts?step=" + step.text(),
             time,
-            ExpectedActivity.cohorts(warehouse, "desk", "view", time.widen(step), step));
+            ExpectedActivity.cohorts(warehouse, "desk", "view", time, step));
       }
     }
     // With the default retention, hours reach back 40 days, and days 400.

@@ -70,14 +70,16 @@ final class ExpectedActivity {
     }
     List<Map<String, Object>> cohorts = new ArrayList<>();
     for (ZonedDateTime first : interval.steps(step)) {
+      long cohortStep = step.floor(first).toEpochSecond();
       List<Map<String, Object>> periods = new ArrayList<>();
       for (ZonedDateTime later : new Interval(first, interval.end()).steps(step)) {
-        long active = users.getOrDefault(List.of(first.toEpochSecond(), later.toEpochSecond()), 0L);
+        long active =
+            users.getOrDefault(List.of(cohortStep, step.floor(later).toEpochSecond()), 0L);
         periods.add(Map.of("start", Interval.text(later), "users", active));
       }
       Map<String, Object> cohort = new HashMap<>(periods.get(0));
       cohort.put("periods", periods);
-      if (users.containsKey(List.of(first.toEpochSecond(), first.toEpochSecond()))) {
+      if (users.containsKey(List.of(cohortStep, cohortStep))) {
         cohorts.add(cohort);
       }
     }

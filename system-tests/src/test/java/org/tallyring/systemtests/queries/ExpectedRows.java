@@ -122,21 +122,16 @@ final class ExpectedRows {
   }
 
   private Map<String, Object> point(String value, ZonedDateTime start) {
-    Comparison comparison = Comparison.of(query);
-    Optional<GroupId> id =
-        comparison
-            .earlier()
-            .filter(
-                before ->
-                    comparison.exists(start) && !comparison.shift(start).isBefore(before.start()))
-            .map(
-                unused ->
-                    new GroupId(value, Long.toString(comparison.shift(start).toEpochSecond())));
     return timeRow(
         "start",
         Interval.text(start),
-        new GroupId(value, Long.toString(start.toEpochSecond())),
-        id);
+        stepAt(value, start),
+        Comparison.of(query).earlierPart(start).map(part -> stepAt(value, part.start())));
+  }
+
+  private GroupId stepAt(String value, ZonedDateTime time) {
+    return new GroupId(
+        value, Long.toString(query.step().orElseThrow().floor(time).toEpochSecond()));
   }
 
   private Map<String, Object> timeRow(

@@ -26,8 +26,9 @@ record Interval(ZonedDateTime start, ZonedDateTime end) {
     return new Interval(unit.floor(start), of(unit, end.minusSeconds(1)).end());
   }
 
+  /** The start of each step, of which the first may be clipped. */
   List<ZonedDateTime> steps(Unit unit) {
-    return Stream.iterate(start, time -> time.isBefore(end), time -> unit.plus(time, 1)).toList();
+    return Stream.iterate(start, time -> time.isBefore(end), time -> of(unit, time).end()).toList();
   }
 
   Duration length() {

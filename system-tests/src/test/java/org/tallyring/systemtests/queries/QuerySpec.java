@@ -89,8 +89,7 @@ record QuerySpec(
   }
 
   boolean isRetained(Interval interval) {
-    return shop.covers(interval, resolution())
-        && (!time.isSpan() || has("step") || shop.retainsSpan(interval));
+    return shop.covers(interval, resolution()) && (!time.isSpan() || shop.retainsSpan(interval));
   }
 
   /** The coarsest buckets that its groups can be computed from. */

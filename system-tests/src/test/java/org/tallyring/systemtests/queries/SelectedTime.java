@@ -122,7 +122,7 @@ record SelectedTime(Map<String, String> parameters, Interval interval, WindowSel
     return Optional.ofNullable(isAllTime() ? null : parameters.get("window")).map(Unit::of);
   }
 
-  /** The whole steps of a series. A span is measured back from the end of the last one. */
+  /** The whole steps by which {@code compare=period} goes back. */
   Interval steps(Unit step) {
     Interval steps = interval.widen(step);
     String last = parameters.getOrDefault("last", "");

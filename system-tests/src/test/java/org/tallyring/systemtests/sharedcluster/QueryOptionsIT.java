@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -35,7 +36,11 @@ import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.WindowSelection;
+import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetSeriesRequest;
+import org.tallyring.proto.v1.GetSeriesResponse;
+import org.tallyring.proto.v1.Window;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi.RestResponse;
 import org.tallyring.systemtests.driver.Tally;
@@ -679,11 +684,11 @@ final class QueryOptionsIT {
       textBlock =
           """
     step=30m&start=2024-10-27T00:00Z&end=2024-10-27T02:00Z | 2024-10-27T02:00:00+02:00 | 3 3 3 3
-    step=90m&start=2024-10-27T00:10&end=2024-10-27T04:00   | 2024-10-27T00:00:00+02:00 | 9 15 9
-    step=6h&start=2024-10-26T20:00&end=2024-10-27T07:00    | 2024-10-26T18:00:00+02:00 | 36 42 36
-    step=6h&last=12h&end=2024-10-27T07:00                  | 2024-10-27T00:00:00+02:00 | 42 36
-    step=2d&start=2024-10-25&end=2024-10-28                | 2024-10-24T00:00:00+02:00 | 288 294
-    step=7d&start=2024-10-26&end=2024-10-27                | 2024-10-21T00:00:00+02:00 | 1014
+    step=90m&start=2024-10-27T00:10&end=2024-10-27T04:00   | 2024-10-27T00:10:00+02:00 | 8 15 6
+    step=6h&start=2024-10-26T20:00&end=2024-10-27T07:00    | 2024-10-26T20:00:00+02:00 | 24 42 6
+    step=6h&last=12h&end=2024-10-27T07:00                  | 2024-10-26T20:00:00+02:00 | 24 42 6
+    step=2d&start=2024-10-25&end=2024-10-28                | 2024-10-25T00:00:00+02:00 | 144 294
+    step=7d&start=2024-10-26&end=2024-10-27                | 2024-10-26T00:00:00+02:00 | 144
     """)
   void stepsOfALengthFollowTheLocalClock(String query, String start, String counts) {
     JsonNode series = get(clock() + query);
@@ -705,7 +710,55 @@ final class QueryOptionsIT {
     assertThat(
             get(clock() + "step=2d&start=2024-11-02&end=2024-11-04&compare=week")
                 .findValuesAsText("compared_count"))
-        .containsExactly("288", "294");
+        .containsExactly("144", "150");
+  }
+
+  @Test
+  void aBucketSeriesOfTheCounterServiceReportsThatItIsWider() {
+    clock();
+    for (int minute : List.of(0, 30)) {
+      long start = Instant.parse("2024-10-21T10:00:00Z").toEpochMilli();
+      GetSeriesResponse series =
+          cluster
+              .api()
+              .counters()
+              .getSeries(
+                  GetSeriesRequest.newBuilder()
+                      .setNamespace("clock")
+                      .setMetric("clicks")
+                      .setKey(ByteString.copyFromUtf8("a"))
+                      .setStep(Window.WINDOW_HOUR)
+                      .setStartTime(ProtoTimes.timestamp(start + minute * 60_000L))
+                      .setEndTime(ProtoTimes.timestamp(start + 3_600_000))
+                      .build());
+      assertThat(series.getLabel().getWider()).isEqualTo(minute > 0);
+    }
+  }
+
+  @Test
+  void aClippedStepIsNoAnomalyAndLaterStepsLearnFromAllOfIt() {
+    post("", "{\"name\":\"steady\",\"retention\":\"minute=60d,hour=60d\"}");
+    long start = Instant.parse("2024-09-01T00:00:00Z").toEpochMilli();
+    post(
+        "/steady/events",
+        IntStream.range(0, 42 * 24)
+            .mapToObj(
+                i ->
+                    "{\"metric\":\"clicks\",\"key\":\"a\",\"delta\":100,\"time\":%d}"
+                        .formatted(start + i * 3_600_000L))
+            .collect(Collectors.joining("\n")));
+    String time = "?step=day&start=2024-09-29T23:00&end=2024-10-08T01:00";
+
+    JsonNode anomalies = get("steady/metrics/clicks/anomalies" + time);
+    assertThat(anomalies.path("items")).isEmpty();
+    assertThat(anomalies.path("note").asText()).contains("only partly in the selected time");
+    JsonNode points = get("steady/metrics/clicks/series" + time + "&expected=true").path("points");
+    assertThat(points.valueStream().map(point -> point.path("count").asInt()))
+        .containsExactly(100, 2400, 2400, 2400, 2400, 2400, 2400, 2400, 2400, 100);
+    assertThat(points.valueStream().map(point -> point.path("expected").asInt(-1)))
+        .containsExactly(-1, 2400, 2400, 2400, 2400, 2400, 2400, 2400, 2400, -1);
+    String whole = "steady/metrics/clicks/series?step=day&start=2024-10-06&end=2024-10-07";
+    assertThat(points.get(7)).isEqualTo(get(whole + "&expected=true").at("/points/0"));
   }
 
   /**
