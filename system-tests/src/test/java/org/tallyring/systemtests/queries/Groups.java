@@ -104,13 +104,15 @@ final class Groups {
   }
 
   /**
-   * With filter_scope=metric, no condition has label filters, not even one on the ranked metric.
+   * With filter_scope=metric, no condition has label filters, not even one on the ranked metric. It
+   * is still evaluated for each label value.
    */
   private static String conditionCount(QuerySpec query, Where where, String when) {
     String sum = FilterSql.sum(where.metric(), when);
     return query.filtersMetricOnly() && where.metric().equals(query.metric())
-        ? "(SELECT %s FROM (SELECT metric, t, delta, id AS other FROM %s) WHERE other = id)"
-            .formatted(sum, query.shop().namespace())
+        ? ("(SELECT %s FROM (SELECT metric, t, delta, id AS other, %s AS own FROM %s)"
+                + " WHERE other = id AND val IN ('', own))")
+            .formatted(sum, query.label().orElse("''"), query.shop().namespace())
         : sum;
   }
 
