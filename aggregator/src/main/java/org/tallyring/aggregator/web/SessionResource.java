@@ -42,6 +42,11 @@ record SessionResource(Authenticator authenticator) {
     Parameters parameters = new Parameters(context, List.of());
     String token = RequestBody.of(body, List.of("token")).required("token");
     Caller caller = authenticator.identify("Bearer " + token, null);
+    // Without authentication any string gets here, and a cookie cannot hold every character.
+    if (!token.matches("[\\p{Graph}&&[^\",;\\\\]]*")) {
+      throw Parameters.bad(
+          "token", "malformed (expected: a token of tally token create, or a JWT)");
+    }
     return withCookie(parameters.reply().with(document(caller)), cookie(context, token).build());
   }
 
