@@ -130,6 +130,7 @@
     <!-- For its health classes, which have other names in Spring Boot 3. -->
     <spring-boot-health.version>4.2.0</spring-boot-health.version>
     <snappy.version>1.1.10.12</snappy.version>
+    <preact.version>10.26.4</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <!-- What Armeria is built with. -->
     <brotli4j.version>1.20.0</brotli4j.version>
@@ -749,6 +750,11 @@
         <version>${caffeine.version}</version>
       </dependency>
       <!-- Draws charts. Pages has its path in the jar, which includes the version. -->
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>preact</artifactId>
+        <version>${preact.version}</version>
+      </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>

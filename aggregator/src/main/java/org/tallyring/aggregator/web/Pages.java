@@ -19,6 +19,7 @@ import org.tallyring.aggregator.web.http.RestAuthorizer.ReadOnly;
 final class Pages {
 
   private static final String DIRECTORY = "org/tallyring/aggregator/page/";
+  private static final String PREACT = "META-INF/resources/webjars/preact/10.26.4/dist/";
   private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/dist/";
 
   /** The pages other than the dashboard. Each has an HTML file and a module of the same name. */
@@ -49,6 +50,7 @@ final class Pages {
           "panels/ranking-query.js",
           "panels/ranking.js",
           "panels/ring.js",
+          "panels/rule-form.js",
           "panels/series.js",
           "panels/sparkline.js",
           "panels/storage.js",
@@ -65,7 +67,8 @@ final class Pages {
           "styles/panels.css",
           "ui/cells.js",
           "ui/clipboard.js",
-          "ui/dom.js",
+          "ui/confirm-button.js",
+          "ui/controls.js",
           "ui/explorer.js",
           "ui/filter-form.js",
           "ui/line-chart.js",
@@ -89,6 +92,7 @@ final class Pages {
     Map<String, String> files = new HashMap<>();
     files.put("/", DIRECTORY + "dashboard.html");
     files.put("/openapi.json", DIRECTORY + "openapi.json");
+    files.put("/page/preact.js", PREACT + "preact.module.js");
     files.put("/page/uplot.js", UPLOT + "uPlot.iife.min.js");
     files.put("/page/uplot.css", UPLOT + "uPlot.min.css");
     for (String page : PAGES) {

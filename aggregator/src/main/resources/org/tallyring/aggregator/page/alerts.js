@@ -1,25 +1,23 @@
 // The open incidents, threshold rules and webhooks of a namespace. Only admins can change them, or see the webhooks.
 
-import { namespacePath, request } from "./api/http.js";
+import { namespacePath, request, revokesData } from "./api/http.js";
 import { isAdmin } from "./api/session.js";
 import { count } from "./format/numbers.js";
 import { formatTime } from "./format/times.js";
-import { keyLink, watchThresholdEvents } from "./panels/threshold-events.js";
-import { onStateChange } from "./state/url-state.js";
-import { placeholderRow, userText } from "./ui/cells.js";
-import { byId, element, patch } from "./ui/dom.js";
+import { NEW_RULE, ruleFields, ruleOf, ruleValues } from "./panels/rule-form.js";
+import { AlertFeed, keyLink, recentAlerts } from "./panels/threshold-events.js";
+import { Component, h as element } from "./preact.js";
+import { placeholderRow, ruledTable, scrolling, userText } from "./ui/cells.js";
+import { ConfirmButton } from "./ui/confirm-button.js";
 import { poll } from "./ui/polling.js";
-import { loadContext, renderHeader, showWarning } from "./ui/shell.js";
+import { loadContext, main, showPage } from "./ui/shell.js";
 
 const REFRESH_MILLIS = 5000;
 const SHOWN_FIRINGS = 10;
 
-let controller;
-let namespace;
+const localTime = (time, namespace) => formatTime(time, namespace.time_zone ?? "UTC", "dateAndClock");
 
-const removeCell = (collection, name) => element("td", { class: "number" },
-  collection === "webhooks" && [element("button", { type: "button", "data-test": name, "aria-label": `Test ${name}` }, "Test"), " "],
-  element("button", { type: "button", "data-collection": collection, "data-name": name, "aria-label": `Remove ${name}` }, "Remove"));
+const prose = (...content) => element("td", { class: "prose" }, content);
 
 function condition(rule) {
   const period = rule.last ? `the last ${rule.last}` : rule.window === "all" ? "all time" : `one ${rule.window}`;
@@ -39,133 +37,210 @@ function condition(rule) {
   ];
 }
 
-/** Shows the fields that the selected kind of rule has. A disabled field is not submitted. */
-function adaptRuleForm() {
-  const fields = byId("rule").elements;
-  const kind = fields.kind.value;
-  const isPercent = kind.endsWith("_percent");
-  const isAnomaly = isPercent || kind.endsWith("_usual");
-  for (const option of fields.window.options) {
-    option.disabled = isAnomaly ? !["hour", "day", isPercent && "span"].includes(option.value) : kind === "below" && option.value === "all";
-  }
-  if (fields.window.selectedOptions[0].disabled) {
-    fields.window.value = "hour";
-  }
-  const shown = {
-    threshold: !isAnomaly, deviations: isAnomaly && !isPercent, percent: isPercent, minimum: isAnomaly, weeks: isAnomaly,
-    rearm: kind === "limit", last: fields.window.value === "span", key: fields.scope.value === "keys",
-  };
-  for (const [name, isShown] of Object.entries(shown)) {
-    fields[name].disabled = !isShown;
-    fields[name].parentElement.hidden = !isShown;
-  }
-}
-
-function deliveryState(webhook) {
+function deliveryState(webhook, namespace) {
   return [
     `${count(webhook.delivered)} delivered`,
     Number(webhook.given_up) > 0 && `, ${count(webhook.given_up)} dropped`,
-    webhook.failing_since && element("small", { class: "down" },
-      `Failing since ${formatTime(webhook.failing_since, namespace.time_zone ?? "UTC", "dateAndClock")}: ${webhook.failure}`),
+    webhook.failing_since && element("small", { class: "down" }, `Failing since ${localTime(webhook.failing_since, namespace)}: ${webhook.failure}`),
   ];
 }
 
-/** A failure replaces the list, because an empty one would say that all is well. */
-function renderIncidents({ incidents = [], omitted, failure }) {
-  patch(byId("incident-rows"), incidents.map((incident) => element("tr", {},
-    element("th", { scope: "row" }, incident.rule),
-    element("td", { class: "prose" }, keyLink(namespace, incident)),
-    element("td", {}, incident.start && formatTime(incident.start, namespace.time_zone ?? "UTC", "dateAndClock")),
-    element("td", { class: "prose" }, incident.count !== undefined && `${count(incident.count)} ${incident.metric}`,
-      incident.usual !== undefined && `, usually ${count(incident.usual)}`))),
-  Number(omitted) > 0 && placeholderRow(`${count(omitted)} older incidents`, 4),
-  incidents.length === 0 && placeholderRow(failure ? `Unknown: ${failure.message}` : "No open incidents", 4));
-}
+const RULES = {
+  noun: "rule",
+  plural: "rules",
+  collection: "thresholds",
+  title: "Threshold rules",
+  headings: ["Fires when"],
+  cells: (rule) => prose(condition(rule)),
+  newValues: NEW_RULE,
+  valuesOf: ruleValues,
+  fields: ruleFields,
+  bodyOf: ruleOf,
+};
 
-async function load(signal) {
-  const context = await loadContext(signal);
-  ({ namespace } = context);
-  const admin = isAdmin(context.session, namespace.name);
-  const list = (collection) => request(`${namespacePath(namespace.name, collection)}?numbers=text`, { signal });
-  const [{ rules }, { webhooks }] = await Promise.all([list("thresholds"), admin ? list("webhooks") : { webhooks: [] }]);
-  list("incidents").then(renderIncidents, (failure) => signal.aborted || renderIncidents({ failure }));
-  document.querySelectorAll("[data-admin]").forEach((control) => { control.hidden = !admin; });
-  patch(byId("rule").elements.metric, namespace.metrics.map(({ name }) => element("option", {}, name)));
-  patch(byId("rule-rows"), rules.map((rule) => element("tr", {},
-    element("th", { scope: "row" }, rule.name), element("td", { class: "prose" }, condition(rule)), admin && removeCell("thresholds", rule.name))),
-  rules.length === 0 && placeholderRow("No rules", 3));
-  patch(byId("webhook-rows"), webhooks.map((webhook) => element("tr", {},
-    element("th", { scope: "row" }, webhook.name), element("td", { class: "prose" }, webhook.url),
-    element("td", { class: "prose" }, deliveryState(webhook)), removeCell("webhooks", webhook.name))),
-  webhooks.length === 0 && placeholderRow("No webhooks", 4));
-  watchThresholdEvents(namespace, SHOWN_FIRINGS);
-  showWarning("");
-}
+const WEBHOOKS = {
+  noun: "webhook",
+  plural: "webhooks",
+  collection: "webhooks",
+  title: "Webhooks",
+  headings: ["URL", "Delivery"],
+  cells: (webhook, namespace) => [prose(webhook.url), prose(deliveryState(webhook, namespace))],
+  newValues: {},
+  valuesOf: ({ name, url }) => ({ name, url }),
+  fields: () => [{ name: "url", label: "URL", type: "url", required: true, placeholder: "http://127.0.0.1:8080/alerts" }],
+  // A PUT replaces the settings that the form lacks.
+  bodyOf: ({ url }, { rules, format } = {}) => ({ url, rules, format }),
+};
 
-function restart() {
-  controller?.abort();
-  controller = new AbortController();
-  const { signal } = controller;
-  poll(() => load(signal).catch((failure) => signal.aborted || showWarning(failure.message)), REFRESH_MILLIS, signal);
-}
+const fetchList = (namespace, collection, signal) => request(`${namespacePath(namespace.name, collection)}?numbers=text`, { signal });
 
-/** Sends a change and reports its outcome. Returns whether it succeeded. */
-async function change(method, path, body, describe) {
-  const outcome = byId("outcome");
-  try {
-    patch(outcome, describe(await request(namespacePath(namespace.name, ...path), { method, body })));
-    outcome.className = "notice";
-    restart();
-    return true;
-  } catch (failure) {
-    patch(outcome, failure.message);
-    outcome.className = "error";
-    return false;
-  }
-}
+const formField = ({ label, options, ...attributes }) => element("label", { key: attributes.name, class: attributes.type === "url" && "wide" },
+  `${label} `,
+  options ? element("select", attributes, Object.entries(options).map(([value, text]) => element("option", { key: value, value }, text)))
+    : element("input", attributes));
 
-/** Keeps every digit where the browser can. */
-const jsonNumber = (text) => JSON.rawJSON?.(text.replace(/^0+(?=\d)/, "")) ?? Number(text);
+/** The table of the rules or the webhooks, with the form that adds or edits one. `report` shows an outcome. */
+class Editor extends Component {
+  state = { values: this.props.kind.newValues, testing: [] };
 
-function onSubmit(id, save) {
-  byId(id).addEventListener("submit", async (event) => {
-    event.preventDefault();
-    if (await save(Object.fromEntries(new FormData(event.target)))) {
-      event.target.reset();
-      adaptRuleForm();
-    }
-  });
-}
-
-function ruleOf({ metric, kind, threshold, deviations, percent, minimum, window, last, scope, key, where, rearm, weeks, age, recovery }) {
-  const number = (text) => text && jsonNumber(text);
-  const rule = {
-    metric, last, key, where, window: last ? "" : window, total: scope === "total",
-    limit: number(minimum), [kind]: threshold ? number(threshold) : Number(deviations ?? percent),
-    rearm_below: number(rearm), weeks: number(weeks), max_age: age, recovery: recovery && recovery === "true",
-  };
-  return Object.fromEntries(Object.entries(rule).filter(([, value]) => value !== ""));
-}
-
-byId("rule").addEventListener("change", adaptRuleForm);
-adaptRuleForm();
-onSubmit("rule", (form) => change("PUT", ["thresholds", form.name], ruleOf(form), () => `Saved the rule ${form.name}.`));
-onSubmit("webhook", ({ name, url }) =>
-  change("PUT", ["webhooks", name], { url }, ({ secret }) => `Saved the webhook ${name}. Its signing secret is ${secret}`));
-document.addEventListener("click", ({ target }) => {
-  const { collection, name, test } = target.dataset;
-  if (collection) {
-    change("DELETE", [collection, name], undefined, () => `Removed ${name}.`);
-  } else if (test) {
-    change("POST", ["webhooks", test, "test"], {}, ({ delivered, failure }) => {
-      if (!delivered) {
-        throw new Error(`The test message to ${test} was not delivered: ${failure}`);
-      }
-      return `Delivered a test message to ${test}.`;
+  /** The shown fields with their values. A select whose value is not offered has its first option. */
+  get #fields() {
+    const { kind, namespace } = this.props;
+    const { values, isEditing } = this.state;
+    const name = { name: "name", label: "Name", required: true, maxlength: 64, size: 10, readOnly: Boolean(isEditing) };
+    return [name, ...kind.fields(values, namespace)].filter(Boolean).map((field) => {
+      const value = values[field.name] ?? "";
+      return { ...field, value: field.options && !Object.hasOwn(field.options, value) ? Object.keys(field.options)[0] : value };
     });
   }
-});
 
-renderHeader();
-onStateChange(restart);
-restart();
+  #send(method, segments, body) {
+    return request(namespacePath(this.props.namespace.name, this.props.kind.collection, ...segments), { method, body });
+  }
+
+  #edit(item) {
+    this.setState({ values: this.props.kind.valuesOf(item), isEditing: true }, () => this.base.querySelector("form").elements[1].focus());
+  }
+
+  #reset() {
+    this.setState({ values: this.props.kind.newValues, isEditing: false });
+  }
+
+  async #save(event) {
+    event.preventDefault();
+    const { kind, namespace, report } = this.props;
+    const { isEditing } = this.state;
+    const { name, ...values } = Object.fromEntries(this.#fields.map((field) => [field.name, field.value]));
+    this.setState({ isSaving: true });
+    try {
+      // The table may be several seconds old.
+      const existing = (await fetchList(namespace, kind.collection))[kind.plural].find((item) => item.name === name);
+      if (existing && !isEditing) {
+        throw new Error(`The ${kind.noun} ${name} already exists. Choose another name, or select Edit in its row.`);
+      }
+      const { secret } = await this.#send("PUT", [name], kind.bodyOf(values, existing));
+      this.#reset();
+      report(`Saved the ${kind.noun} ${name}.${secret ? ` Its signing secret is ${secret}` : ""}`);
+    } catch (failure) {
+      report(failure.message, "error");
+    }
+    this.setState({ isSaving: false });
+  }
+
+  async #test(name) {
+    this.setState(({ testing }) => ({ testing: [...testing, name] }));
+    const { delivered, failure } = await this.#send("POST", [name, "test"], {}).catch((error) => ({ failure: error.message }));
+    this.setState(({ testing }) => ({ testing: testing.filter((other) => other !== name) }));
+    if (delivered) {
+      this.props.report(`Delivered a test message to ${name}.`);
+    } else {
+      this.props.report(`The test message to ${name} was not delivered: ${failure}`, "error");
+    }
+  }
+
+  #actions(item) {
+    const { kind, report } = this.props;
+    const { name } = item;
+    const isTesting = this.state.testing.includes(name);
+    return element("td", {}, element("div", { class: "controls actions" },
+      kind === WEBHOOKS && element("button", { "aria-label": `Test ${name}`, disabled: isTesting, onClick: () => this.#test(name) },
+        isTesting ? "Testing…" : "Test"),
+      element("button", { "aria-label": `Edit ${name}`, onClick: () => this.#edit(item) }, "Edit"),
+      element(ConfirmButton, {
+        text: "Remove", label: `Remove ${name}`, question: `Remove the ${kind.noun} ${name}?`, confirmation: "Remove permanently",
+        action: () => this.#send("DELETE", [name]).then(() => report(`Removed ${name}.`)),
+      })));
+  }
+
+  render({ kind, items, namespace, canChange }, { isEditing, isSaving }) {
+    const onInput = ({ target: { name, value } }) => this.setState(({ values }) => ({ values: { ...values, [name]: value } }));
+    const actionsHeading = canChange && element("th", { scope: "col" }, element("span", { class: "visually-hidden" }, "Actions"));
+    const headings = ["Name", ...kind.headings, actionsHeading].filter(Boolean);
+    return element("section", { id: kind.plural, class: "card" },
+      element("h2", {}, kind.title),
+      scrolling(kind.title, ruledTable(`${kind.noun}-rows`, headings,
+        items.map((item) => element("tr", { key: item.name },
+          element("th", { scope: "row" }, item.name), kind.cells(item, namespace), canChange && this.#actions(item))),
+        items.length === 0 && placeholderRow(`No ${kind.plural}`, headings.length))),
+      canChange && element("form", { id: kind.noun, class: "fields", onInput, onSubmit: (event) => this.#save(event) },
+        this.#fields.map(formField),
+        element("button", { class: "primary", disabled: isSaving }, `${isEditing ? "Save" : "Add"} ${kind.noun}`),
+        isEditing && element("button", { type: "button", onClick: () => this.#reset() }, "Stop editing")));
+  }
+}
+
+/** A failure replaces the list, because an empty one would say that all is well. */
+function incidentCard({ incidents, omitted, failure }, namespace) {
+  const rows = incidents?.map((incident) => element("tr", { key: `${incident.rule} ${incident.start} ${incident.key}` },
+    element("th", { scope: "row" }, incident.rule),
+    prose(keyLink(namespace, incident)),
+    element("td", {}, incident.start && localTime(incident.start, namespace)),
+    prose(incident.count !== undefined && `${count(incident.count)} ${incident.metric}`,
+      incident.usual !== undefined && `, usually ${count(incident.usual)}`)));
+  return element("section", { id: "incidents", class: "card" },
+    element("h2", {}, "Open incidents"),
+    ruledTable("incident-rows", ["Rule", "Key", "Window start", "Count when fired"], rows,
+      Number(omitted) > 0 && placeholderRow(`${count(omitted)} older incidents`, 4),
+      rows?.length === 0 && placeholderRow("No open incidents", 4),
+      failure && placeholderRow(`Unknown: ${failure.message}`, 4)));
+}
+
+class AlertsPage extends Component {
+  state = { open: {} };
+  #alerts = new AlertFeed(() => this.forceUpdate());
+  #lifetime = new AbortController();
+  #controller;
+
+  componentDidMount() {
+    this.#restart();
+  }
+
+  componentWillUnmount() {
+    this.#lifetime.abort();
+    this.#alerts.close();
+  }
+
+  #restart() {
+    this.#controller?.abort();
+    this.#controller = new AbortController();
+    const signal = AbortSignal.any([this.#lifetime.signal, this.#controller.signal]);
+    poll(() => this.#load(signal).catch((failure) => signal.aborted || this.#fail(failure)), REFRESH_MILLIS, signal);
+  }
+
+  async #load(signal) {
+    const { namespace, session } = await loadContext(signal);
+    const canChange = isAdmin(session, namespace.name);
+    const list = (collection) => fetchList(namespace, collection, signal);
+    const [{ rules }, { webhooks }] = await Promise.all([list("thresholds"), canChange ? list("webhooks") : {}]);
+    list("incidents").catch((failure) => ({ failure })).then((open) => signal.aborted || this.setState({ open }));
+    this.#alerts.watch(namespace.name);
+    this.setState({ loaded: { namespace, canChange, rules, webhooks }, warning: "" });
+  }
+
+  #fail(failure) {
+    this.setState({ warning: failure.message, open: { failure } });
+    if (revokesData(failure)) {
+      this.#alerts.close();
+      this.setState({ loaded: undefined, outcome: undefined });
+    }
+  }
+
+  #report = (text, style = "notice") => {
+    this.setState({ outcome: { text, style } });
+    this.#restart();
+  };
+
+  render(props, { loaded: { namespace, canChange, rules, webhooks } = {}, open, warning, outcome }) {
+    const editor = (kind, items) => element(Editor, { kind, items, namespace, canChange, report: this.#report });
+    return main({ warning },
+      element("h1", {}, "Alerts"),
+      element("p", { class: "muted" },
+        "A rule fires once each time a count rises above its threshold, or drops below it. Webhook delivery is retried for up to 24 hours."),
+      namespace && element("div", { key: namespace.name, class: "columns" },
+        element("div", {}, incidentCard(open, namespace), editor(RULES, rules), canChange && editor(WEBHOOKS, webhooks)),
+        recentAlerts({ alerts: this.#alerts, namespace }, SHOWN_FIRINGS)),
+      element("p", { id: "outcome", role: "status", class: outcome?.style }, outcome?.text));
+  }
+}
+
+showPage(AlertsPage);

@@ -56,7 +56,7 @@ final class PagesTest {
       assertThat(response.headers().firstValue("content-security-policy").orElse(""))
           .as(path)
           .contains("default-src 'none'", "script-src 'self'");
-      if (path.startsWith("/page/uplot") || path.equals("/openapi.json")) {
+      if (path.matches("/page/(uplot|preact).*|/openapi.json")) {
         continue;
       }
       assertThat(response.body())

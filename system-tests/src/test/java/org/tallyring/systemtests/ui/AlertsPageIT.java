@@ -51,8 +51,10 @@ final class AlertsPageIT {
     assertThat(tab.find("#outcome")).containsText("pager was not delivered: status 404");
 
     tab.field("Remove pager").press("Enter");
+    tab.button("Remove permanently").press("Enter");
     assertThat(tab.find("#webhooks")).containsText("No webhooks");
     tab.field("Remove busy").press("Enter");
+    tab.button("Remove permanently").press("Enter");
     assertThat(tab.find("#rules")).containsText("No rules");
   }
 

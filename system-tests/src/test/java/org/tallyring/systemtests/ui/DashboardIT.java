@@ -139,7 +139,7 @@ final class DashboardIT {
   void aFilterKeepsOrExcludesSeveralValues() {
     tab.open(site.url(PAGE));
 
-    for (String operator : List.of("is", "is not")) {
+    for (String operator : List.of("is not", "is")) {
       tab.find("#add-filter summary").click();
       tab.field("Operator").selectOption(operator);
       tab.find("#add-filter [value=DE]").check();

@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.microsoft.playwright.Page;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,6 +43,8 @@ final class RolesIT {
   private static String reader;
   private static String site;
   private static String admin;
+  private static String leaver;
+  private static CallerFile callers;
   @AutoClose private static TallyringClient client;
 
   @BeforeAll
@@ -73,9 +76,10 @@ final class RolesIT {
                 "--port=" + port))
         .awaitOutput("tallyring is ready", Duration.ofSeconds(60));
     SecurityDirectory security = new SecurityDirectory(data.resolve("security"));
-    CallerFile callers = new CallerFile(security.callers());
+    callers = new CallerFile(security.callers());
     site = callers.add("site", Grant.parse("role", "ingest:default"), null);
     reader = callers.add("reader", Grant.parse("role", "read:default,admin:other"), null);
+    leaver = callers.add("leaver", Grant.parse("role", "read:default"), null);
     admin = callers.add("owner", Grant.parse("role", "admin:default"), null);
     client = client(port, security, admin);
     // The server reloads its callers a moment after they change.
@@ -132,7 +136,7 @@ final class RolesIT {
   void aReaderSeesNoAdminControls() {
     tab.open(origin + "/key?key=lamp");
     signIn("wrong");
-    assertThat(tab.find("dialog [role=alert]")).hasText("The token is invalid or has expired.");
+    assertThat(tab.find("#login [role=alert]")).hasText("The token is invalid or has expired.");
     tab.assertAccessible();
     signIn(reader);
 
@@ -146,6 +150,45 @@ final class RolesIT {
 
     tab.button("Sign out").click();
     assertThat(tab.field("Token")).isVisible();
+  }
+
+  @Test
+  void aRevokedTokenClearsThePage() {
+    tab.open(origin + "/key?key=lamp");
+    signIn(leaver);
+    tab.assertRows("#tiles li", "strong", List.of("1"));
+
+    callers.remove("leaver");
+
+    assertThat(tab.field("Token")).isVisible();
+    assertThat(tab.find("#tiles li, tbody tr, canvas, header option")).hasCount(0);
+  }
+
+  @Test
+  void signingOutInAnotherTabClearsThePage() {
+    tab.open(origin + "/");
+    signIn(reader);
+    assertThat(tab.find("#ranking")).containsText("lamp");
+
+    Page other = tab.page().context().newPage();
+    other.navigate(origin + "/docs");
+    other.locator("header button").click();
+    assertThat(other.locator("header button")).isHidden();
+    assertThat(other.locator(".route").first()).isVisible();
+
+    assertThat(tab.field("Token")).isVisible();
+    assertThat(tab.find("body")).not().containsText("lamp");
+  }
+
+  @Test
+  void aFirstVisitShowsNoErrorAndEscapeKeepsTheSignIn() {
+    tab.open(origin + "/cluster");
+    tab.field("Token").press("Escape");
+    tab.page().keyboard().press("Escape");
+
+    assertThat(tab.find(":is(#warning, .error):not(:empty)")).hasCount(0);
+    signIn(reader);
+    assertThat(tab.button("Sign out")).isVisible();
   }
 
   @Test

@@ -13,6 +13,9 @@ export class ApiError extends Error {
 /** Fired on `window` when the server wants a token. */
 export const UNAUTHENTICATED = "tallyring-unauthenticated";
 
+/** Whether a failure means that earlier results must no longer be shown: they are deleted, or not the caller's. */
+export const revokesData = ({ status }) => status === 403 || status === 404;
+
 /** Longer than the server's own limit on a query. */
 const TIMEOUT_MILLIS = 20_000;
 

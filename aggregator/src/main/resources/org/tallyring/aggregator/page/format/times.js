@@ -34,9 +34,25 @@ export const isDate = (text) => /^\d{4}-\d\d-\d\d$/.test(text) && !Number.isNaN(
 
 export const addDays = (date, days) => new Date(Date.parse(date) + days * DAY_MILLIS).toISOString().slice(0, 10);
 
-/** The name of the step of a series that starts at a time. */
-export const formatStep = (start, zone, step) => (step === "week" ? "Week of " : "")
-  + formatTime(start, zone, { second: "seconds", day: "weekday", week: "dateAndYear", month: "month" }[step] ?? "dateAndClock");
+/** Whether the period of a series starts or ends within one of its steps. */
+export function isClipped({ start, end }, zone, step) {
+  const clocks = [start, end].map((time) => formatTime(time, zone, "clock"));
+  const isPartOfDay = clocks.some((clock) => clock !== "00:00");
+  return {
+    hour: clocks.some((clock) => !clock.endsWith(":00")),
+    day: isPartOfDay,
+    week: isPartOfDay || Math.round((Date.parse(end) - Date.parse(start)) / DAY_MILLIS) < 7,
+    month: isPartOfDay || [start, end].some((time) => !dateAt(time, zone).endsWith("-01")),
+  }[step] ?? false;
+}
+
+/** Gives each step of a series its `end`. */
+export const withEnds = (steps, end) => steps.map((step, index) => ({ ...step, end: steps[index + 1]?.start ?? end }));
+
+/** The name of a step of a series. A clipped step is named by its interval. */
+export const formatStep = ({ start, end }, zone, step) => (isClipped({ start, end }, zone, step) ? formatInterval({ start, end }, zone)
+  : (step === "week" ? "Week of " : "")
+    + formatTime(start, zone, { second: "seconds", day: "weekday", week: "dateAndYear", month: "month" }[step] ?? "dateAndClock"));
 
 /** Where a comparison ends a period in progress: a time of today, or else a date. */
 export function formatCutoff(end, now, zone) {

@@ -1,8 +1,8 @@
 // Shows the server's diagnosis: the verdict, the problems, the key figures and the nodes.
 
 import { bytes, count, fraction } from "../format/numbers.js";
-import { bar, numberCell } from "../ui/cells.js";
-import { byId, element, patch } from "../ui/dom.js";
+import { h as element } from "../preact.js";
+import { bar, numberCell, numberHeading, ruledTable, scrolling } from "../ui/cells.js";
 
 /**
  * @typedef {{ severity: string, code: string, nodes: string[], message: string, remedy: string }} Problem
@@ -15,9 +15,6 @@ import { byId, element, patch } from "../ui/dom.js";
  *   & Partial<Record<"storage_format" | "zookeeper_servers" | "zookeeper_serving" | "ranges_total" | "ranges_writable"
  *     | "ranges_to_move" | "stored_replicas" | "backup_age_seconds", number>>} Status
  */
-
-/** The most ranges that the current rebalance had left while this page was open. */
-let rebalanceSize = 0;
 
 /** @param {string} text with commands in backticks */
 const withCommands = (text) =>
@@ -50,7 +47,7 @@ function nodeRow(node) {
   const certificate = left !== undefined && (left < 0 ? "expired" : `${count(Math.floor(left / 86_400))} days`);
   return element(
     "tr",
-    {},
+    { key: node.id },
     element("th", { scope: "row" }, node.id, element("small", {}, `${node.address} ${node.zone}`)),
     element("td", { class: ["down", "unreachable"].includes(node.state) && "down" }, node.state),
     element("td", {}, node.can_stop ? "yes" : "no", element("small", {}, node.stop_blocker)),
@@ -89,24 +86,39 @@ function figures(status) {
   );
 }
 
-/** @param {Status} status */
-export function renderStatus(status) {
-  const left = status.ranges_to_move ?? 0;
-  rebalanceSize = left === 0 ? 0 : Math.max(rebalanceSize, left);
-  const moved = rebalanceSize - left;
-
-  patch(byId("verdict"), "The cluster is ", element("span", { class: status.verdict }, status.verdict));
-  patch(byId("problems"), status.problems.map(problemItem));
-  patch(
-    byId("rebalance"),
-    left > 0 &&
+/**
+ * @param {Status} status
+ * @param {number} rebalanceSize the most ranges that the current rebalance had left while this page was open
+ */
+export function problems(status, rebalanceSize) {
+  const moved = rebalanceSize - (status.ranges_to_move ?? 0);
+  return [
+    element("ul", { id: "problems", class: "feed" }, status.problems.map(problemItem)),
+    rebalanceSize > 0 &&
       element(
         "label",
-        {},
+        { id: "rebalance" },
         `Rebalancing: ${count(moved)} of ${count(rebalanceSize)} ranges moved`,
         element("progress", { max: rebalanceSize, value: moved }),
       ),
-  );
-  patch(byId("summary"), figures(status));
-  patch(byId("node-rows"), status.nodes.map(nodeRow));
+  ];
+}
+
+/** @param {Status} status */
+export function statusDetails(status) {
+  const headings = [
+    "Node",
+    "State",
+    "Can stop",
+    numberHeading("Ranges"),
+    "Heap budget",
+    "Disk",
+    "Version",
+    "Certificate",
+  ];
+  const nodes = scrolling("Nodes", ruledTable("node-rows", headings, status.nodes.map(nodeRow)));
+  return [
+    element("div", { class: "card overview" }, element("ul", { id: "summary", class: "tiles" }, figures(status))),
+    element("section", { class: "card" }, element("h2", {}, "Nodes"), nodes),
+  ];
 }

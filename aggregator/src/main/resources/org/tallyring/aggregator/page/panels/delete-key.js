@@ -3,39 +3,20 @@
 import { namespacePath, request, url } from "../api/http.js";
 import { CACHE_MILLIS } from "../api/query.js";
 import { isAdmin } from "../api/session.js";
+import { h as element } from "../preact.js";
 import { userText } from "../ui/cells.js";
-import { byId, element } from "../ui/dom.js";
+import { ConfirmButton } from "../ui/confirm-button.js";
 import { pause } from "../ui/polling.js";
 
-function confirmDeletion({ namespace, state }) {
-  const error = element("p", { role: "alert", class: "error" });
-  const cancel = element("button", { type: "button", autofocus: true }, "Cancel");
-  const confirm = element("button", { type: "button", class: "danger" }, "Delete permanently");
-  const dialog = element("dialog", { "aria-labelledby": "delete-title" },
-    element("h2", { id: "delete-title" }, "Delete this key?"),
-    element("p", {}, element("strong", { class: "clamped" }, userText(state.key))),
-    element("p", {}, `This removes its counts from every metric, period and total in the namespace ${namespace.name}. It cannot be undone.`),
-    error,
-    element("div", { class: "controls" }, cancel, confirm));
-  cancel.addEventListener("click", () => dialog.close());
-  confirm.addEventListener("click", async () => {
-    confirm.disabled = true;
-    try {
-      await request(url(namespacePath(namespace.name, "keys"), { key: state.key }), { method: "DELETE" });
-      await pause(CACHE_MILLIS);
-      location.replace(byId("back").href);
-    } catch (failure) {
-      error.textContent = failure.message;
-      confirm.disabled = false;
-    }
-  });
-  dialog.addEventListener("close", () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
-}
-
-export function renderDeleteButton(view) {
-  const button = element("button", { type: "button" }, "Delete key");
-  button.addEventListener("click", () => confirmDeletion(view));
-  byId("key-actions").replaceChildren(...(isAdmin(view.session, view.namespace.name) && !view.isEmpty ? [button] : []));
+/** @param nextUrl the page to show after the deletion */
+export function deleteButton({ namespace, state: { key }, session, isEmpty }, nextUrl) {
+  async function action() {
+    await request(url(namespacePath(namespace.name, "keys"), { key }), { method: "DELETE" });
+    await pause(CACHE_MILLIS);
+    location.replace(nextUrl);
+  }
+  return isAdmin(session, namespace.name) && !isEmpty
+    && element(ConfirmButton, { key, text: "Delete key", question: "Delete this key?", confirmation: "Delete permanently", action },
+      element("p", {}, element("strong", { class: "clamped" }, userText(key))),
+      element("p", {}, `This removes its counts from every metric, period and total in the namespace ${namespace.name}. It cannot be undone.`));
 }

@@ -3,10 +3,9 @@
 import { namespacePath, PREFIX } from "../api/http.js";
 import { keepsValues } from "../api/namespaces.js";
 import { hasToken } from "../api/session.js";
-import { byId, element, patch } from "../ui/dom.js";
+import { h as element } from "../preact.js";
 
-export function renderEmptyState({ isEmpty, namespace, metric, session, progress }) {
-  byId("empty").hidden = !isEmpty || Boolean(progress);
+export function emptyState({ isEmpty, namespace, metric, session, progress }) {
   const options = `--server ${location.host} --namespace ${namespace.name} --metric ${metric.name}`;
   const needsUser = metric.strategy === "distinct";
   const value = keepsValues(metric) ? 42 : undefined;
@@ -18,7 +17,7 @@ export function renderEmptyState({ isEmpty, namespace, metric, session, progress
     "Send an event over HTTP": `curl ${location.origin}${PREFIX}${namespacePath(namespace.name, "events")}${authorization} \\\n`
       + `  -H 'content-type: application/json' -d '${event}'`,
   };
-  patch(byId("empty"), isEmpty && [
+  return isEmpty && !progress && element("section", { id: "empty", class: "card" }, [
     element("h2", {}, `No ${metric.name} yet`),
     element("p", { class: "muted" }, "Run one of these commands. The page updates when the first increment arrives."),
     Object.entries(commands).map(([title, command]) => [element("h3", {}, title), element("pre", { tabindex: 0 }, command)]),

@@ -1,10 +1,11 @@
 // The users who reached each step of a funnel.
 
+import { probe } from "../api/query.js";
 import { count, fraction, percent } from "../format/numbers.js";
+import { h as element } from "../preact.js";
 import { link, navigate } from "../state/url-state.js";
 import { placeholder } from "../ui/cells.js";
-import { byId, element, patch } from "../ui/dom.js";
-import { Panel } from "../ui/panel.js";
+import { select } from "../ui/controls.js";
 
 const MIN_STEPS = 2;
 const MAX_STEPS = 8;
@@ -13,31 +14,33 @@ const MAX_STEPS = 8;
 export const activityMetrics = ({ metrics }) =>
   metrics.filter(({ strategy, sampled }) => !sampled && !["distinct", "heavy_hitters", "sliding_window", "max", "min", "last"].includes(strategy)).map(({ name }) => name);
 
-const stepsOf = ({ state, namespace }) => (state.steps ? state.steps.split(",") : activityMetrics(namespace).slice(0, MAX_STEPS));
-
-const controls = byId("funnel-steps");
-controls.addEventListener("change", () => navigate(link({
-  steps: [...controls.querySelectorAll("select")].map(({ value }) => value).filter(Boolean).join(","),
-})));
-
-const anyOrder = byId("funnel-any-order");
-anyOrder.addEventListener("change", () => navigate(link({ any_order: anyOrder.checked ? "true" : "" })));
+/** Sets `view.steps`. By default they are the metrics with counts, because no user passes an empty step. */
+export async function selectSteps(view) {
+  const { state, namespace, signal } = view;
+  const ifCounted = async (metric) => ((await probe(namespace.name, metric, signal)).items.length > 0 ? [metric] : []);
+  view.steps = state.steps ? state.steps.split(",") : (await Promise.all(activityMetrics(namespace).map(ifCounted))).flat().slice(0, MAX_STEPS);
+}
 
 /** A select per step, and an empty one that adds a step. */
-export function renderFunnelControls(view) {
-  const steps = stepsOf(view);
-  const metrics = activityMetrics(view.namespace);
+function head({ steps, namespace, state }) {
+  const metrics = activityMetrics(namespace);
   const selected = steps.length < Math.min(MAX_STEPS, metrics.length) ? [...steps, ""] : steps;
-  patch(controls, metrics.length >= MIN_STEPS && selected.map((step, index) =>
-    element("select", { "aria-label": `Step ${index + 1}` },
-      (!step || steps.length > MIN_STEPS) && element("option", { value: "" }, step ? "Remove step" : "Add step"),
-      metrics.map((name) => element("option", { value: name }, name)))));
-  controls.querySelectorAll("select").forEach((select, index) => { select.value = selected[index]; });
-  anyOrder.checked = Boolean(view.state.any_order);
+  const options = (step) => [
+    ...(!step || steps.length > MIN_STEPS ? [["", step ? "Remove step" : "Add step"]] : []),
+    ...metrics.map((name) => [name]),
+  ];
+  const onChange = ({ target }) => navigate(link({ any_order: target.checked ? "true" : "" }));
+  return element("div", { class: "card-head" },
+    element("h2", {}, "Funnel"),
+    element("div", { id: "funnel-steps", class: "controls" }, metrics.length >= MIN_STEPS && selected.map((step, index) =>
+      select({ "aria-label": `Step ${index + 1}` }, options(step), step,
+        (metric) => navigate(link({ steps: selected.with(index, metric).filter(Boolean).join(",") }))))),
+    element("label", { class: "controls" },
+      element("input", { id: "funnel-any-order", type: "checkbox", checked: Boolean(state.any_order), onChange }), "Any order"));
 }
 
 async function load(view) {
-  const steps = stepsOf(view);
+  const { steps } = view;
   return steps.length < MIN_STEPS ? {} : { response: await view.query({ metric: "", steps, ...(view.state.any_order && { order: "any" }) }) };
 }
 
@@ -54,14 +57,21 @@ function column(step, index, steps) {
 }
 
 function render({ response }) {
-  patch(byId("funnel-chart"), response
+  return response
     ? [
       element("ol", { class: "funnel" }, response.steps.map(column)),
       element("p", { class: "hint" }, response.resolution
         ? `Users who reached the steps in order. Steps within one ${response.resolution} count as in order.`
         : "Users who took each step and all before it, in any order."),
     ]
-    : placeholder("A funnel needs two metrics."));
+    : placeholder("A funnel needs two metrics with counts.");
 }
 
-export const funnel = new Panel("funnel", { load, render, inputs: (view) => [stepsOf(view), view.state.any_order], minPauseMillis: 15_000 });
+export const funnel = {
+  section: { id: "funnel", class: "card" },
+  head,
+  load,
+  render,
+  inputs: (view) => [view.steps, view.state.any_order],
+  minPauseMillis: 15_000,
+};

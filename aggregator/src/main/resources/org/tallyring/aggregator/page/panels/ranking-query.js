@@ -3,6 +3,7 @@
 import { ignoring } from "../api/http.js";
 import { hasHistory, holdsEveryKey } from "../api/namespaces.js";
 import { MAX_INCLUDED, MAX_ROWS } from "../api/query.js";
+import { isClipped, withEnds } from "../format/times.js";
 import { filtersFor } from "../state/filters.js";
 import { defaultStep } from "../state/period.js";
 
@@ -10,6 +11,9 @@ const DEFAULT_PAGE_SIZE = 10;
 
 /** Larger pages have no sparklines, which would take a number per key and step. */
 const MAX_SPARKLINES = 25;
+
+/** Turns the parameters of a search into those of a lookup in the whole ranking. */
+export const UNSEARCHED = { search: "", by: "" };
 
 const positive = (text, fallback) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : fallback);
 
@@ -51,11 +55,18 @@ async function loadRows(view, { offset, size }) {
   return { response, items: response.items, keys: response.total };
 }
 
+/** The ranks of the matches of a search among all keys. Heavy hitters have no ranks beyond their top keys. */
+async function loadRanks(view, keys) {
+  const lookup = holdsEveryKey(view.metric) ? { ...UNSEARCHED, ranks_of: keys } : { search: "", k: MAX_ROWS };
+  const { items } = await view.query({ ...rankingParameters(view), include: [], ...lookup });
+  return new Map(items.map((item) => [item.key ?? item.id, item.rank]));
+}
+
 const byKey = ({ items }) => new Map(items.map((item) => [item.id, item]));
 
-/** The step in progress would end every line in a drop. */
-const completeSteps = ({ points, end, as_of: asOf }) =>
-  points.filter((point, index) => Date.parse(points[index + 1]?.start ?? end) <= Date.parse(asOf));
+/** A clipped step, or the one in progress, would start or end every line in a drop. */
+const completeSteps = ({ points, end, as_of: asOf }, { zone, period }) =>
+  withEnds(points, end).filter((point) => Date.parse(point.end) <= Date.parse(asOf) && !isClipped(point, zone, defaultStep(period)));
 
 export async function loadRanking(view) {
   const options = rankingOptions(view);
@@ -65,16 +76,18 @@ export async function loadRanking(view) {
     && view.query({ metric: options.sort, key, by: "key", k: key.length, ...parameters })
       .catch(ignoring("WINDOW_NOT_RETAINED", "QUERY_LIMIT"));
   const { include, score } = rankingParameters(view);
-  const [others, comparison, series] = await Promise.all([
+  const [others, comparison, series, ranks] = await Promise.all([
     include.length > 0 && lookUp({ include, score }),
     view.compare && lookUp({ compare: view.compare }),
     key.length <= MAX_SPARKLINES && lookUp({ step: defaultStep(view.period) }),
+    key.length > 0 && view.state.search && loadRanks(view, key),
   ]);
   return {
     ...page,
+    items: ranks ? page.items.map((item) => ({ ...item, rank: ranks.get(item.id) })) : page.items,
     others: others ? byKey(others) : undefined,
     comparisons: comparison?.compared && byKey(comparison),
     cutoff: comparison?.compared && comparison.end !== page.response.end && comparison.end,
-    points: series && completeSteps(series),
+    points: series && completeSteps(series, view),
   };
 }

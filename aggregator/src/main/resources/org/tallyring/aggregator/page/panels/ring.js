@@ -1,6 +1,6 @@
 // Draws which shard serves which part of the hash ring.
 
-import { byId, element, patch, svgElement } from "../ui/dom.js";
+import { h as element } from "../preact.js";
 
 const RADIUS = 40;
 
@@ -15,13 +15,16 @@ function colorOf(shard) {
   return colors.get(shard);
 }
 
-export function renderRing({ ranges, shards }) {
-  patch(byId("ring"), ranges.map((range, index) => svgElement("circle", {
+export function ring({ ranges, shards }) {
+  const arcs = ranges.map((range, index) => element("circle", {
     r: RADIUS,
     pathLength: ranges.length,
     stroke: range.serving ? colorOf(range.owner) : "var(--line)",
     "stroke-dasharray": `0.96 ${ranges.length - 0.96}`,
     "stroke-dashoffset": -index,
-  })));
-  patch(byId("ring-legend"), shards.map(({ id }) => element("li", { class: "swatch", style: { "--swatch": colorOf(id) } }, id)));
+  }));
+  return element("section", { class: "card" },
+    element("h2", {}, "Hash ring"),
+    element("svg", { id: "ring", viewBox: "-50 -50 100 100", role: "img", "aria-label": "The owner of each range, as in the table of ranges" }, arcs),
+    element("ul", { id: "ring-legend" }, shards.map(({ id }) => element("li", { key: id, class: "swatch", style: { "--swatch": colorOf(id) } }, id))));
 }

@@ -1,7 +1,7 @@
 // A small line of one key's counts over the period.
 
 import { keepsValues } from "../api/namespaces.js";
-import { svgElement } from "../ui/dom.js";
+import { h as element } from "../preact.js";
 
 const WIDTH = 80;
 const HEIGHT = 22;
@@ -18,6 +18,6 @@ export function sparkline(points, key, metric) {
   // A step without a value is a gap. The short stroke after it keeps a single value visible.
   const path = counts.map((count, index) => count !== null
     && ((counts[index - 1] ?? null) === null ? `M${x(index)},${y(count)}m-1,0h2` : `L${x(index)},${y(count)}`));
-  return counts.length > 1 && svgElement("svg", { class: "sparkline", width: WIDTH, height: HEIGHT, "aria-hidden": "true" },
-    svgElement("path", { d: path.filter(Boolean).join(" ") }));
+  return counts.length > 1 && element("svg", { class: "sparkline", width: WIDTH, height: HEIGHT, "aria-hidden": "true" },
+    element("path", { d: path.filter(Boolean).join(" ") }));
 }

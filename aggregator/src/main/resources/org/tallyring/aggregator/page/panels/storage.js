@@ -2,8 +2,8 @@
 
 import { ignoring, namespacePath, prefixedUrl, request, url } from "../api/http.js";
 import { bytes, count, fraction } from "../format/numbers.js";
-import { bar, numberCell } from "../ui/cells.js";
-import { byId, element, patch } from "../ui/dom.js";
+import { h as element } from "../preact.js";
+import { bar, hint, numberCell, numberHeading, ruledTable, scrolling } from "../ui/cells.js";
 
 const sizeCells = (usage) => [usage.heap_bytes, usage.disk_bytes].map((size) => numberCell(size > 0 ? bytes(size) : "–"));
 
@@ -24,33 +24,42 @@ function namespaceRow(usage) {
     element("td", { colspan: 3 }, limit && gauge(charged, limit)), sizeCells(usage));
 }
 
-function renderRejections({ rejections }) {
+export function rejectionCard({ rejections }) {
   const rejected = new Map();
   rejections.forEach(({ reason, increments }) => rejected.set(reason, (rejected.get(reason) ?? 0) + Number(increments)));
 
-  byId("rejections").hidden = rejected.size === 0;
-  patch(byId("rejection-list"), [...rejected].map(([reason, sum]) => element("li", {}, element("code", {}, reason), count(sum))));
+  return rejected.size > 0 && element("section", { id: "rejections", class: "card" },
+    element("h2", {}, "Rejected increments"),
+    element("ul", { class: "feed" }, [...rejected].map(([reason, sum]) => element("li", { key: reason }, element("code", {}, reason), count(sum)))),
+    hint("Since each shard's start."));
 }
 
-export async function showStorage() {
-  const filter = byId("storage-filter").value;
-  const whole = await request("/v1/usage");
-  renderRejections(whole);
-  const usage = filter ? await request(url("/v1/usage", { namespace: filter })) : whole;
-
-  const rows = [];
+/** @param filter the only namespace to show, or empty */
+export async function loadStorage(filter, signal) {
+  const whole = await request("/v1/usage", { signal });
+  const usage = filter ? await request(url("/v1/usage", { namespace: filter }), { signal }) : whole;
+  const metrics = new Map();
   // One at a time, since each request reaches every shard.
-  for (const each of usage.namespaces) {
-    const stats = await request(namespacePath(each.namespace, "metrics")).catch(ignoring("NAMESPACE_NOT_FOUND"));
-    const kinds = usage.kinds.filter(({ namespace }) => namespace === each.namespace);
-    rows.push(namespaceRow(each), kinds.map((kind) => kindRow(kind, stats?.metrics ?? [])));
+  for (const { namespace } of usage.namespaces) {
+    const stats = await request(namespacePath(namespace, "metrics"), { signal }).catch(ignoring("NAMESPACE_NOT_FOUND"));
+    metrics.set(namespace, stats?.metrics ?? []);
   }
-  if (filter === byId("storage-filter").value) {
-    patch(byId("storage-rows"), rows);
-    patch(byId("storage-omitted"), usage.namespaces_omitted > 0 && `Smaller namespaces omitted: ${count(usage.namespaces_omitted)}.`);
-    const missing = usage.ranges_total - usage.ranges_included;
-    patch(byId("storage-error"),
+  return { rejections: whole.rejections, usage, metrics };
+}
+
+export function storageTable({ usage, metrics }) {
+  const rows = usage.namespaces.map((each) => [
+    namespaceRow(each),
+    usage.kinds.filter(({ namespace }) => namespace === each.namespace).map((kind) => kindRow(kind, metrics.get(each.namespace))),
+  ]);
+  const missing = usage.ranges_total - usage.ranges_included;
+  return [
+    scrolling("Memory and disk",
+      ruledTable("storage-rows", ["Namespace and metric", "Kind", ...["Keys", "Increments", "Memory", "History files"].map(numberHeading)], rows)),
+    hint(usage.namespaces_omitted > 0 && `Smaller namespaces omitted: ${count(usage.namespaces_omitted)}. `,
+      "A bar shows the usage of max_memory. History files are per replica. Recent counts have none: they are in memory and in the journal."),
+    element("p", { class: "error" },
       missing > 0 && `Incomplete: ${missing} of ${usage.ranges_total} ranges are unavailable, so their keys are missing.`,
-      usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`));
-  }
+      usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`)),
+  ];
 }

@@ -5,11 +5,10 @@ import { hasCount, holdsEveryKey, isApproximate, keepsValues } from "../api/name
 import { MAX_INCLUDED } from "../api/query.js";
 import { count } from "../format/numbers.js";
 import { formatCutoff, formatInterval } from "../format/times.js";
+import { h as element } from "../preact.js";
 import { filterName, filtersFor } from "../state/filters.js";
 import { link } from "../state/url-state.js";
 import { changeBadge } from "../ui/cells.js";
-import { byId, element, patch } from "../ui/dom.js";
-import { Panel } from "../ui/panel.js";
 
 /** The first filter on a label that the metric lacks. */
 const unsupportedFilter = (metric, { state, namespace }) =>
@@ -87,13 +86,13 @@ function footnote(metric, figures, view) {
 }
 
 function render({ totals }, view) {
-  patch(byId("tile-list"), view.namespace.metrics.map((metric) => {
+  return element("ul", { class: "tiles" }, view.namespace.metrics.map((metric) => {
     const figures = totals.get(metric.name);
     const where = filtersFor(view.state.where, metric, view.namespace);
-    return element("li", {}, element("a", {
+    return element("li", { key: metric.name }, element("a", {
       href: link({ metric: metric.name, where, sort: "", order: "", score: "" }),
       "data-metric": metric.name,
-      "aria-current": metric === view.metric && "true",
+      "aria-current": metric === view.metric ? "true" : undefined,
     },
     element("span", { class: "name" }, metric.name),
     element("strong", { class: figures?.total?.length > 13 && "long" },
@@ -102,10 +101,11 @@ function render({ totals }, view) {
   }));
 }
 
-export const tiles = new Panel("tiles", {
+export const tiles = {
+  section: { id: "tiles", "aria-label": "Totals" },
   load,
   render,
   hasTotals: true,
   isShown: (view) => !view.isEmpty || view.namespace.metrics.length > 1,
   inputs: (view) => [view.compare],
-});
+};

@@ -2,10 +2,9 @@
 
 import { hasHistory, holdsEveryKey, keepsValues } from "../api/namespaces.js";
 import { count } from "../format/numbers.js";
+import { h as element } from "../preact.js";
 import { NO_PERIOD } from "../state/period.js";
 import { placeholder } from "../ui/cells.js";
-import { byId, element, patch } from "../ui/dom.js";
-import { Panel } from "../ui/panel.js";
 import { keyLink } from "./key-link.js";
 
 const SHOWN = 4;
@@ -20,15 +19,18 @@ const usual = ({ expected, change_percent: change }) =>
 
 function render({ trend }, view) {
   const items = trend.items.filter(({ score }) => Number(score) >= MIN_SCORE);
-  patch(byId("trending-list"), items.map((item) =>
-    element("li", {}, keyLink(item.id, view), element("small", {}, `${count(item.count)} so far, ${usual(item)}`))),
+  return element("ol", { class: "feed" }, items.map((item) =>
+    element("li", { key: item.id }, keyLink(item.id, view, { order: "", period: { window: "hour" } }),
+      element("small", {}, `${count(item.count)} so far, ${usual(item)}`))),
   items.length === 0 && element("li", {}, placeholder("No key is above its usual rate.")),
   trend.note && view.state.where.length === 0 && element("li", { class: "hint" }, trend.note));
 }
 
-export const trending = new Panel("trending", {
+export const trending = {
+  section: { id: "trending", class: "card" },
+  head: () => element("h2", {}, "Trending this hour"),
   load,
   render,
   isShown: (view) => !view.isEmpty && holdsEveryKey(view.metric) && hasHistory(view.metric) && !keepsValues(view.metric),
   minPauseMillis: 15_000,
-});
+};

@@ -7,10 +7,11 @@ export const PAGE = location.pathname.slice(PREFIX.length);
 
 const listeners = [];
 
-/** The URL's parameters. `where` is a list, since it can repeat. */
+/** The URL's parameters. `where` is a list, since it can repeat. `contains` is another name for `search`. */
 export function readState() {
   const parameters = new URLSearchParams(location.search);
-  return { ...Object.fromEntries(parameters), where: parameters.getAll("where").filter(Boolean) };
+  const { contains, search = contains, ...others } = Object.fromEntries(parameters);
+  return { ...others, search, where: parameters.getAll("where").filter(Boolean) };
 }
 
 /** A link to the current state with some changes. An empty value removes a parameter. Paging restarts. */
@@ -32,7 +33,7 @@ export function onStateChange(listener) {
 document.addEventListener("click", (event) => {
   const anchor = event.target.closest("a[href^='/']");
   const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
-  if (listeners.length > 0 && anchor?.pathname === location.pathname && !opensElsewhere) {
+  if (anchor?.pathname === location.pathname && !opensElsewhere) {
     event.preventDefault();
     navigate(anchor.pathname + anchor.search);
   }

@@ -1,6 +1,6 @@
 // Resolves the URL to what a page shows: namespace, metric, period and filters, with their defaults.
 
-import { ApiError, ignoring } from "../api/http.js";
+import { ApiError, ignoring, namespacePath, request } from "../api/http.js";
 import { hasCount, holdsEveryKey } from "../api/namespaces.js";
 import { probe, query } from "../api/query.js";
 import { addDays, dateAt } from "../format/times.js";
@@ -15,6 +15,23 @@ class View {
   /** A message while the demo's history is loading. */
   progress;
 
+  /** Whether the metric has increments, although every key's count of all time is 0. */
+  netsToZero = false;
+
+  isLoading = true;
+
+  /** The response that describes the period and the freshness, once the panels have loaded. */
+  response;
+
+  /** The error of the latest refresh. */
+  failure;
+
+  /** The error that says that the period is no longer retained. */
+  expiry;
+
+  /** The namespace's `AlertFeed`. */
+  alerts;
+
   constructor({ state, session, namespaces, namespace }, metric, signal) {
     Object.assign(this, { state, session, namespaces, namespace, metric, signal });
     this.zone = namespace.time_zone ?? "UTC";
@@ -27,7 +44,7 @@ class View {
 
   /** Whether the metric has no counts at all. */
   get isEmpty() {
-    return this.probed.items.length === 0;
+    return this.probed.items.length === 0 && !this.netsToZero;
   }
 
   /** The value of `compare`, if there is a comparison. */
@@ -38,8 +55,8 @@ class View {
 
   /** The parameters that all queries of the page share. */
   get scope() {
-    const { where, contains, prefix, key } = this.state;
-    return { metric: this.metric.name, ...timeParameters(this.period, this.zone, this.now), where, search: contains, prefix, key };
+    const { where, search, prefix, key } = this.state;
+    return { metric: this.metric.name, ...timeParameters(this.period, this.zone, this.now), where, search, prefix, key };
   }
 
   /** Runs a query in the page's scope. It is aborted when the state changes. */
@@ -94,8 +111,9 @@ async function defaultPeriod(view, days) {
   const hasCounts = (key) => run({ ...timeParameters(recent, view.zone, view.now), key })
     .then((response) => hasCount(response?.count ?? response?.total, view.metric));
   const { key } = view.state;
+  const probedKey = key ?? view.probed.items[0]?.id;
   // One key is far cheaper to read than the total, and the top key usually decides.
-  if (await hasCounts(key ?? view.probed.items[0].id) || (!key && await hasCounts())) {
+  if (await hasCounts(probedKey) || (!key && await hasCounts())) {
     return recent;
   }
   const last = (await run({ step: "day", key }))?.points.findLast((point) => hasCount(point.count, view.metric));
@@ -104,15 +122,23 @@ async function defaultPeriod(view, days) {
   }
   const end = addDays(dateAt(last.start, view.zone), 1);
   const range = { start: addDays(end, -days), end };
-  return await run({ ...range, key: key ?? view.probed.items[0].id }) ? range : { window: "all" };
+  return await run({ ...range, key: probedKey }) ? range : { window: "all" };
+}
+
+/** A metric with ranked keys does not count: its first increment may not have reached the probe yet. */
+async function netsToZero({ namespace, metric, signal }) {
+  const { metrics } = await request(namespacePath(namespace.name, "metrics"), { signal });
+  return metrics.some(({ name, hits, keys }) => name === metric.name && hits > 0 && keys === 0);
 }
 
 /**
  * @param context the state, session and namespaces of the page
  * @param defaultDays the length of the period if the URL names none
+ * @param wasEmpty whether the page is waiting for its first counts. The statistics are too slow to poll.
  */
-export async function resolveView(context, defaultDays, signal) {
+export async function resolveView(context, defaultDays, signal, wasEmpty) {
   const view = await selectMetric(context, signal);
+  view.netsToZero = view.isEmpty && !wasEmpty && await netsToZero(view);
   view.period = periodOf(context.state) ?? await defaultPeriod(view, defaultDays);
   return view;
 }

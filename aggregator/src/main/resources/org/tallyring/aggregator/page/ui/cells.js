@@ -2,9 +2,21 @@
 
 import { keepsValues } from "../api/namespaces.js";
 import { count, percent } from "../format/numbers.js";
-import { element } from "./dom.js";
+import { h as element } from "../preact.js";
 
 export const numberCell = (content) => element("td", { class: "number" }, content);
+
+export const numberHeading = (text) => element("th", { scope: "col", class: "number" }, text);
+
+/** A table with lines between its rows. `id` is that of its body, and a heading is a string or a cell. */
+export const ruledTable = (id, headings, ...rows) => element("table", { class: "ruled" },
+  element("thead", {}, element("tr", {}, headings.map((heading) => (typeof heading === "string" ? element("th", { scope: "col" }, heading) : heading)))),
+  element("tbody", { id }, rows));
+
+/** Lets a wide table scroll, also by keyboard. */
+export const scrolling = (label, ...content) => element("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": label }, content);
+
+export const hint = (...text) => element("p", { class: "hint" }, text);
 
 export const placeholder = (text) => element("p", { class: "placeholder" }, text);
 

@@ -4,146 +4,194 @@
 // its cost allows.
 
 import { demoProgress } from "../api/demo.js";
+import { revokesData } from "../api/http.js";
 import { isApproximate, keepsValues } from "../api/namespaces.js";
 import { CACHE_MILLIS } from "../api/query.js";
 import { describeResponse } from "../format/metadata.js";
 import { addDays, formatTime } from "../format/times.js";
+import { AlertFeed } from "../panels/threshold-events.js";
+import { Component, h as element } from "../preact.js";
 import { nearestRetained, NO_PERIOD } from "../state/period.js";
-import { link, navigate, onStateChange } from "../state/url-state.js";
+import { link, navigate } from "../state/url-state.js";
 import { namespaceWithCounts, resolveView } from "../state/view.js";
-import { byId, element, patch } from "./dom.js";
 import { Panel } from "./panel.js";
 import { pause } from "./polling.js";
-import { loadContext, renderHeader, showWarning } from "./shell.js";
-import { renderToolbar } from "./toolbar.js";
+import { loadContext, main } from "./shell.js";
 
 const PROBE_MILLIS = 1000;
 const RETRY_MILLIS = 2000;
+const TITLE = document.title;
 
 const fingerprint = ({ probed }) => JSON.stringify([probed.total_count, probed.items]);
 
 /** Only an exact sum changes with every increment, and the probe reads only the selected metric. */
 const probeMissesChanges = ({ metric, state }) => keepsValues(metric) || isApproximate(metric) || state.sort || state.score;
 
-/** Returns the response that the freshness line describes. */
-function renderStatus(view, panels, failure) {
-  const response = panels.map((panel) => panel.response).find(Boolean) ?? view.probed;
-  const asOf = response.as_of && formatTime(response.as_of, view.zone, "seconds");
-  const problem = failure && `${failure.message} The numbers below may be stale. Retrying…`;
-  showWarning(problem || view.progress, Boolean(failure));
-  patch(byId("freshness"),
-    element("span", { class: problem ? "dot broken" : response.final ? "dot" : "dot live" }),
-    describeResponse(response, view.zone),
+function freshnessLine({ response, zone, failure }) {
+  return element("p", { id: "freshness", role: "status" }, response && [
+    element("span", { class: failure ? "dot broken" : response.final ? "dot" : "dot live" }),
+    describeResponse(response, zone),
     // Screen readers would announce every refresh.
-    asOf && element("span", { "aria-live": "off" }, ` · as of ${asOf}`));
-  return response;
+    response.as_of && element("span", { "aria-live": "off" }, ` · as of ${formatTime(response.as_of, zone, "seconds")}`),
+  ]);
 }
 
-function offerRetainedPeriod(view, { retainedFrom }) {
-  const period = nearestRetained(view.scope, retainedFrom, view.zone);
+function offerRetainedPeriod(view) {
+  const period = nearestRetained(view.scope, view.expiry.retainedFrom, view.zone);
   const days = period.start && [period.start, addDays(period.end, -1)].map((date) => formatTime(date, "UTC", "dateAndYear"));
-  patch(byId("freshness"));
-  showWarning(["Part of this period is no longer retained at this resolution. ",
-    element("a", { href: link({ ...NO_PERIOD, step: "", ...period }) }, days ? `Show ${days.join(" – ")}` : "Show all time")]);
-}
-
-/** Returns when the view is superseded, or when its defaults may have changed. */
-async function keepCurrent(view, groups) {
-  const panels = groups.flat();
-  const wasEmpty = view.isEmpty;
-  let changedAt = 0;
-  await pause(PROBE_MILLIS);
-  while (!view.signal.aborted) {
-    try {
-      const before = fingerprint(view);
-      await view.probe();
-      // An import into an empty namespace may create metrics, and fill any period.
-      if (wasEmpty || view.isEmpty) {
-        return;
-      }
-      if (fingerprint(view) !== before || probeMissesChanges(view)) {
-        changedAt = performance.now() + CACHE_MILLIS;
-      }
-      // During an outage the panels may take seconds to fail.
-      renderStatus(view, panels);
-      const progress = await demoProgress(view);
-      await Promise.all(groups.map((group) => Panel.refresh(group, view, changedAt, Boolean(view.progress))));
-      view.signal.throwIfAborted();
-      view.progress = progress;
-      renderStatus(view, panels);
-    } catch (failure) {
-      if (!view.signal.aborted) {
-        renderStatus(view, panels, failure);
-      }
-    }
-    await pause(PROBE_MILLIS);
-  }
+  return ["Part of this period is no longer retained at this resolution. ",
+    element("a", { href: link({ ...NO_PERIOD, step: "", ...period }) }, days ? `Show ${days.join(" – ")}` : "Show all time")];
 }
 
 /**
- * @param groups lists of panels that refresh together; the first panel with a response provides the freshness line
- * @param onView called with each view before its panels load
- * @param adaptState removes URL parameters that the page does not use
+ * Its properties are:
+ * - `groups`: lists of panel definitions that refresh together. The first panel with a response provides the freshness line.
+ * - `adaptState(state)` removes URL parameters that the page does not use.
+ * - `content(view, panel, freshness)` renders the page, in which `panel(definition)` renders a panel.
+ * - Optionally `title(view)`, `defaultDays`, `showsAlerts`, and `prepare(view)`, which adds to a view before its panels load.
  */
-export function explore({ groups, onView, adaptState, defaultDays = 28 }) {
-  const main = document.querySelector("main");
-  const panels = groups.flat();
-  let controller;
+export class Explorer extends Component {
+  state = { isBusy: true };
+  #panels = new Map(this.props.groups.flat().map((definition) => [definition, new Panel(definition)]));
+  #groups = this.props.groups.map((group) => group.map((definition) => this.#panels.get(definition)));
+  #alerts = new AlertFeed(() => this.#showAlerts());
+  #controller;
+  #view;
+  #freshness;
 
-  async function show(signal) {
+  componentDidMount() {
+    this.#run();
+  }
+
+  componentDidUpdate({ url }) {
+    if (url !== this.props.url) {
+      this.#run();
+    }
+  }
+
+  componentWillUnmount() {
+    this.#controller.abort();
+    this.#clear();
+  }
+
+  render() {
+    return main(this.state, this.state.content);
+  }
+
+  /** A superseded view is not drawn again, because that would reset the control that superseded it. */
+  #draw(view) {
+    if (view.signal.aborted) {
+      return;
+    }
+    const { isLoading, expiry, failure } = view;
+    view.response = !isLoading && !expiry && (this.#groups.flat().find((panel) => panel.response)?.response ?? view.probed);
+    this.#freshness = (isLoading && this.#freshness) || freshnessLine(view);
+    this.setState({
+      warning: expiry ? offerRetainedPeriod(view) : failure ? `${failure.message} The numbers below may be stale. Retrying…` : view.progress,
+      isSevere: Boolean(failure),
+      content: this.props.content(view, (definition) => this.#panels.get(definition).render(view), this.#freshness),
+    });
+  }
+
+  #clear() {
+    this.#view = undefined;
+    this.#freshness = undefined;
+    this.#panels.forEach((panel) => panel.hide());
+    this.#alerts.close();
+    document.title = TITLE;
+  }
+
+  #showAlerts() {
+    const view = this.#view;
+    if (view && !view.signal.aborted) {
+      this.#panels.forEach((panel) => panel.renderResult(view));
+      this.#draw(view);
+    }
+  }
+
+  async #show(signal, wasEmpty) {
+    const { adaptState, prepare, title, showsAlerts, defaultDays = 28 } = this.props;
     const context = await loadContext(signal);
-    const view = await resolveView({ ...context, state: adaptState(context.state) }, defaultDays, signal);
+    const view = await resolveView({ ...context, state: adaptState(context.state) }, defaultDays, signal, wasEmpty);
     const namespace = view.isEmpty && await namespaceWithCounts(context, signal);
     if (namespace) {
       navigate(link({ namespace }), { replace: true });
-      signal.throwIfAborted();
     }
+    await prepare?.(view);
     view.progress = await demoProgress(view);
-    showWarning(view.progress);
-    renderToolbar(view);
-    onView(view);
-    await Promise.all(groups.map((group) => Panel.show(group, view)));
     signal.throwIfAborted();
-    main.ariaBusy = "false";
-    const isExpired = ({ failure }) => failure?.reason === "WINDOW_NOT_RETAINED";
-    if (panels.some(isExpired) && !panels[0].response) {
-      offerRetainedPeriod(view, panels.find(isExpired).failure);
-      panels.forEach((panel) => panel.hide());
-      return undefined;
+    if (showsAlerts) {
+      this.#alerts.watch(view.namespace.name);
     }
-    renderToolbar(view, renderStatus(view, panels));
+    view.alerts = this.#alerts;
+    this.#view = view;
+    document.title = title?.(view) ?? TITLE;
+    const loads = this.#groups.map((group) => Panel.show(group, view).then(() => this.#draw(view)));
+    this.#draw(view);
+    await Promise.all(loads);
+    signal.throwIfAborted();
+    const panels = this.#groups.flat();
+    view.expiry = !panels[0].response && panels.find(({ failure }) => failure?.reason === "WINDOW_NOT_RETAINED")?.failure;
+    if (view.expiry) {
+      panels.forEach((panel) => panel.hide());
+    }
+    view.isLoading = false;
+    this.#draw(view);
+    this.setState({ isBusy: false });
     return view;
   }
 
-  async function run() {
-    controller?.abort();
-    controller = new AbortController();
-    const { signal } = controller;
-    main.ariaBusy = "true";
-    while (!signal.aborted) {
+  /** Returns when the view is superseded, or when its defaults may have changed. */
+  async #keepCurrent(view) {
+    const wasEmpty = view.isEmpty;
+    let changedAt = 0;
+    await pause(PROBE_MILLIS);
+    while (!view.signal.aborted) {
       try {
-        const view = await show(signal);
-        if (!view) {
+        const before = fingerprint(view);
+        await view.probe();
+        // An import into an empty namespace may create metrics, and fill any period.
+        if (wasEmpty || view.isEmpty) {
           return;
         }
-        await keepCurrent(view, groups);
+        if (fingerprint(view) !== before || probeMissesChanges(view)) {
+          changedAt = performance.now() + CACHE_MILLIS;
+        }
+        // During an outage the panels may take seconds to fail.
+        view.failure = undefined;
+        this.#draw(view);
+        const progress = await demoProgress(view);
+        await Promise.all(this.#groups.map((group) => Panel.refresh(group, view, changedAt, Boolean(view.progress)).then(() => this.#draw(view))));
+        view.progress = progress;
       } catch (failure) {
-        if (signal.aborted) {
-          return;
+        if (revokesData(failure)) {
+          throw failure;
         }
-        showWarning(failure.message, true);
-        patch(byId("freshness"));
-        panels.forEach((panel) => panel.hide());
-        main.ariaBusy = "false";
-        if (failure.status === 401) {
-          return;
-        }
-        await pause(RETRY_MILLIS);
+        view.failure = failure;
       }
+      this.#draw(view);
+      await pause(PROBE_MILLIS);
     }
   }
 
-  renderHeader();
-  onStateChange(run);
-  run();
+  async #run() {
+    this.#controller?.abort();
+    this.#controller = new AbortController();
+    const { signal } = this.#controller;
+    this.setState({ isBusy: true });
+    let wasEmpty = false;
+    while (!signal.aborted) {
+      try {
+        const view = await this.#show(signal, wasEmpty);
+        wasEmpty = view.isEmpty;
+        await this.#keepCurrent(view);
+      } catch (failure) {
+        if (!signal.aborted) {
+          this.#clear();
+          this.setState({ content: undefined, warning: failure.message, isSevere: true, isBusy: false });
+          await pause(RETRY_MILLIS);
+        }
+      }
+    }
+  }
 }

@@ -3,7 +3,7 @@
 import { keepsValues } from "../api/namespaces.js";
 import { compact, count } from "../format/numbers.js";
 import { formatStep, formatTime } from "../format/times.js";
-import { element, patch } from "./dom.js";
+import { Component, h as element, render } from "../preact.js";
 
 const TICK_STYLES = { second: "seconds", minute: "clock", hour: "clock", day: "date", week: "date", month: "month" };
 const TICK_STRIDES = [1, 2, 3, 4, 6, 7, 12, 14, 24, 30, 60, 120, 240, 480, 960, 1920, 3840];
@@ -11,28 +11,50 @@ const TICK_STRIDES = [1, 2, 3, 4, 6, 7, 12, 14, 24, 30, 60, 120, 240, 480, 960, 
 /** A missing value is a gap in the line. */
 const number = (text) => ((text ?? null) === null ? null : Number(text));
 
-/** The x axis is the index of a point, so steps of unequal length are evenly spaced. */
-export class LineChart {
-  #target;
-  #tooltip = element("div", { class: "tooltip", hidden: true });
-  #plot;
-  #series;
+const COLOR_SCHEME = matchMedia("(prefers-color-scheme: dark)");
 
-  constructor(target) {
-    this.#target = target;
-    new ResizeObserver(() => this.#plot?.setSize(this.#size())).observe(target);
-    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.#plot?.redraw());
+/**
+ * The property `series` has `points` of the query API with their `step`, `zone` and `metric`, and the time `now`.
+ * The x axis is the index of a point, so steps of unequal length are evenly spaced.
+ */
+export class LineChart extends Component {
+  #tooltip = Object.assign(document.createElement("div"), { className: "tooltip", hidden: true });
+  #resizes = new ResizeObserver(() => this.#plot.setSize(this.#size()));
+  #redraw = () => this.#plot.redraw();
+  #plot;
+
+  componentDidMount() {
+    this.#plot = new uPlot(this.#options(), this.#data(), this.base);
+    this.#plot.over.append(this.#tooltip);
+    this.#resizes.observe(this.base);
+    COLOR_SCHEME.addEventListener("change", this.#redraw);
   }
 
-  /** @param series `points` of the query API with their `step`, `zone` and `metric`, and the time `now` */
-  draw(series) {
-    this.#series = series;
-    const { points, now, end } = series;
+  componentDidUpdate() {
+    this.#plot.setData(this.#data());
+  }
+
+  componentWillUnmount() {
+    COLOR_SCHEME.removeEventListener("change", this.#redraw);
+    this.#resizes.disconnect();
+    this.#plot.destroy();
+  }
+
+  render({ id }) {
+    return element("div", { id, class: "chart", "aria-hidden": "true" });
+  }
+
+  get #series() {
+    return this.props.series;
+  }
+
+  #data() {
+    const { points, now, end } = this.#series;
     const begun = points.filter((point) => Date.parse(point.start) <= now).length;
     const isLastPartial = Date.parse(points[begun]?.start ?? end) > now;
     const complete = isLastPartial ? begun - 1 : begun;
     const counts = (from, to) => points.map((point, index) => (index >= from && index < to ? number(point.count) : null));
-    const data = [
+    return [
       points.map((point, index) => index),
       points.map((point) => number(point.compared_count)),
       counts(0, complete),
@@ -41,20 +63,14 @@ export class LineChart {
       points.map((point) => number(point.low)),
       points.map((point) => (point.alerts.length > 0 ? number(point.count) : null)),
     ];
-    if (this.#plot) {
-      this.#plot.setData(data);
-    } else {
-      this.#plot = new uPlot(this.#options(), data, this.#target);
-      this.#plot.over.append(this.#tooltip);
-    }
   }
 
   #size() {
-    return { width: this.#target.clientWidth, height: this.#target.clientHeight };
+    return { width: this.base.clientWidth, height: this.base.clientHeight };
   }
 
   #color(name) {
-    return () => getComputedStyle(this.#target).getPropertyValue(name);
+    return () => getComputedStyle(this.base).getPropertyValue(name);
   }
 
   #tick(index) {
@@ -68,7 +84,7 @@ export class LineChart {
   }
 
   #options() {
-    const axis = { stroke: this.#color("--muted"), font: `12px ${getComputedStyle(this.#target).fontFamily}`, ticks: { show: false } };
+    const axis = { stroke: this.#color("--muted"), font: `12px ${getComputedStyle(this.base).fontFamily}`, ticks: { show: false } };
     // Values have gaps, where an area would seem to drop to 0 and a line would hide a single point.
     const hasValues = () => keepsValues(this.#series.metric);
     const line = { stroke: this.#color("--accent"), width: 2, points: { size: 5, width: 2.5, show: (plot) => hasValues() || plot.data[0].length <= 3 } };
@@ -113,12 +129,13 @@ export class LineChart {
     const point = points[idx];
     this.#tooltip.hidden = !point;
     if (point) {
-      patch(this.#tooltip,
-        element("strong", {}, formatStep(point.start, zone, step)),
+      render([
+        element("strong", {}, formatStep(point, zone, step)),
         element("div", { class: "swatch" }, `${count(point.count)} ${metric.name}`),
         point.compared_count !== undefined && element("div", { class: "swatch earlier" }, `${count(point.compared_count)} earlier`),
         point.high && element("div", { class: "swatch usual" }, `usually ${count(point.low)} to ${count(point.high)}`),
-        point.alerts.length > 0 && element("div", { class: "swatch alert" }, point.alerts.join(", ")));
+        point.alerts.length > 0 && element("div", { class: "swatch alert" }, point.alerts.join(", ")),
+      ], this.#tooltip);
       const fitsRight = left < this.#plot.over.clientWidth / 2;
       this.#tooltip.style.left = `${fitsRight ? left + 12 : left - 12 - this.#tooltip.offsetWidth}px`;
     }

@@ -1,6 +1,6 @@
 // Loads and refreshes the sections of a page.
 
-import { byId, element, patch } from "./dom.js";
+import { h as element } from "../preact.js";
 
 /** A panel pauses this many times as long as the queries of its group took, which bounds the load. */
 const PAUSE_FACTOR = 10;
@@ -11,21 +11,21 @@ const RETRY_MILLIS = 2000;
 const IDLE_REFRESH_MILLIS = 30_000;
 
 export class Panel {
-  #section;
   #definition;
-  #message = element("p", { class: "error", role: "alert" });
+  #isShown = false;
   #loaded;
 
+  /** The rendered data. It stays on screen, dimmed, while the next view loads. */
+  #result;
+
   /**
-   * @param id the section
-   * @param definition `load(view)` queries, and `render(data, view)` shows the result. Optionally,
+   * @param definition `section` has the attributes of the element, `load(view)` queries, and `render(data, view)`
+   *     renders the result. Optionally, `head(view, data)` renders controls that stay usable without a result,
    *     `isShown(view)` hides the section, `minPauseMillis` slows its refresh, and `inputs(view)` names the
    *     URL parameters that it reads besides the page's scope. `hasTotals` makes it query last in its group.
    */
-  constructor(id, definition) {
-    this.#section = byId(id);
+  constructor(definition) {
     this.#definition = { isShown: (view) => !view.isEmpty, minPauseMillis: 1000, inputs: () => [], hasTotals: false, ...definition };
-    this.#section.append(this.#message);
   }
 
   /** The latest response, if the panel shows one. */
@@ -46,11 +46,10 @@ export class Panel {
         panel.hide();
       } else if (panel.#loaded?.data && panel.#loaded.inputs === panel.#inputs(view)) {
         // Its links contain the state.
-        panel.#definition.render(panel.#loaded.data, view);
+        panel.renderResult(view);
       } else {
         panel.#loaded = undefined;
-        panel.#section.hidden = false;
-        panel.#section.classList.add("loading");
+        panel.#isShown = true;
         outdated.push(panel);
       }
     }
@@ -67,7 +66,7 @@ export class Panel {
     }
   }
 
-  /** Renders all results at once. Totals are read last, so that growing rows do not exceed them. */
+  /** Stores all results at once. Totals are read last, so that growing rows do not exceed them. */
   static async #load(panels, view) {
     const startedAt = performance.now();
     const results = new Map();
@@ -77,7 +76,7 @@ export class Panel {
     }
     const endedAt = performance.now();
     if (!view.signal.aborted) {
-      results.forEach((result, panel) => panel.#render({ ...result, startedAt, endedAt }, view));
+      results.forEach((result, panel) => panel.#store({ ...result, startedAt, endedAt }, view));
     }
   }
 
@@ -91,7 +90,8 @@ export class Panel {
   }
 
   hide() {
-    this.#section.hidden = true;
+    this.#isShown = false;
+    this.#result = undefined;
     this.#loaded = undefined;
   }
 
@@ -99,18 +99,30 @@ export class Panel {
     return JSON.stringify([view.namespace, view.scope, this.#definition.inputs(view)]);
   }
 
-  #render({ data = this.#loaded?.data, failure, startedAt, endedAt }, view) {
+  #store({ data = this.#loaded?.data, failure, startedAt, endedAt }, view) {
     // One slow query, as on a cold server, must not freeze the page.
     const latency = this.#loaded ? Math.min(endedAt - startedAt, this.#loaded.endedAt - this.#loaded.startedAt) : 0;
     this.#loaded = { data, failure, inputs: !failure && this.#inputs(view), startedAt, endedAt, latency };
-    this.#section.classList.remove("loading");
-    // After a failed refresh the earlier result stays. That of another view would be wrong.
-    this.#section.classList.toggle("failed", !data);
+    this.renderResult(view);
+  }
+
+  /** After a failed refresh the earlier result stays. That of another view would be wrong. */
+  renderResult(view) {
+    if (this.#loaded) {
+      const { data } = this.#loaded;
+      this.#result = data && element("div", { class: "result" }, this.#definition.render(data, view));
+    }
+  }
+
+  render(view) {
+    const { section, head } = this.#definition;
+    const { data, failure } = this.#loaded ?? {};
     // With an earlier result on screen, the page's banner reports a lost connection.
     const isReported = failure?.status === 0 && data;
-    patch(this.#message, isReported ? "" : failure?.message);
-    if (!failure) {
-      this.#definition.render(data, view);
-    }
+    return element("section", { ...section, hidden: !this.#isShown, "data-loading": this.#loaded ? undefined : "" }, this.#isShown && [
+      head?.(view, data),
+      this.#result,
+      element("p", { class: "error", role: "alert" }, !isReported && failure?.message),
+    ]);
   }
 }

@@ -1,11 +1,12 @@
-// The header and the warning banner of every page.
+// Renders a page below the header, for as long as its namespace and its session last.
 
 import { prefixedUrl, UNAUTHENTICATED } from "../api/http.js";
 import { DEMO_USERS, fetchNames, fetchNamespaces, findNamespace, isDemo, usersNamespace } from "../api/namespaces.js";
 import { canRead, fetchSession, hasToken, signOut } from "../api/session.js";
-import { navigate, PAGE, readState } from "../state/url-state.js";
-import { byId, element, patch, setOptions } from "./dom.js";
-import { showLogin } from "./login.js";
+import { h as element, render } from "../preact.js";
+import { navigate, onStateChange, PAGE, readState } from "../state/url-state.js";
+import { follows, select } from "./controls.js";
+import { Login } from "./login.js";
 
 const PAGES = { "/": "Dashboard", "/users": "Users", "/alerts": "Alerts", "/cluster": "Cluster", "/docs": "API" };
 
@@ -15,29 +16,15 @@ const MAX_OPTIONS = 100;
 /** A page whose URL names no namespace searches this many for counts. */
 const MAX_PROBED_NAMESPACES = 10;
 
-let names = [];
+let page;
+let shell = { names: [], typed: "" };
 
-const navigation = element("nav", { "aria-label": "Pages" });
-const namespaceSelect = element("select", { id: "namespace", "aria-label": "Namespace", hidden: true });
-const namespaceSearch = element("input", {
-  type: "search", list: "namespace-matches", "aria-label": "Find a namespace", placeholder: "Namespace", autocomplete: "off", hidden: true,
-});
-const matches = element("datalist", { id: "namespace-matches" });
-const demoBadge = element("span", { id: "demo", class: "badge", hidden: true }, "Generated demo data");
-const signOutButton = element("button", { type: "button", class: "quiet", hidden: true }, "Sign out");
-
-function renderNavigation(namespace, namespaceOfUsers = namespace) {
-  const namespaces = { "/": namespace, "/users": namespaceOfUsers, "/alerts": namespace };
-  patch(navigation, Object.entries(PAGES).map(([path, name]) => element("a", {
-    href: prefixedUrl(path, { namespace: namespaces[path] }),
-    "aria-current": path === PAGE && "page",
-  }, name)));
-}
-
-/** Shows a problem of the whole page; an empty message hides the banner. */
-export function showWarning(message, isSevere = false) {
-  byId("warning").classList.toggle("severe", isSevere);
-  patch(byId("warning"), message);
+function update(changes) {
+  shell = { ...shell, ...changes };
+  const { namespace } = readState();
+  // With another key, Preact discards the component and all of its state.
+  const content = shell.needsToken ? element(Login) : element(page.component, { ...page.props, key: namespace, url: location.search });
+  render([header(namespace), content], document.getElementById("page"));
 }
 
 function openNamespace(namespace) {
@@ -48,51 +35,75 @@ function openNamespace(namespace) {
   }
 }
 
-function suggestNamespaces() {
-  const found = names.filter((name) => name.includes(namespaceSearch.value.toLowerCase()));
-  patch(matches, found.slice(0, MAX_OPTIONS).map((value) => element("option", { value })));
-}
-
-function renderSelector(selected = "") {
-  namespaceSelect.hidden = names.length > MAX_OPTIONS;
-  namespaceSearch.hidden = !namespaceSelect.hidden;
-  setOptions(namespaceSelect, names.slice(0, MAX_OPTIONS).map((name) => [name]), selected);
-  if (document.activeElement !== namespaceSearch) {
-    namespaceSearch.value = selected;
+function selector({ names, typed }, selected = "") {
+  if (names.length <= MAX_OPTIONS) {
+    return names.length > 0 && select({ id: "namespace", "aria-label": "Namespace" }, names.map((name) => [name]), selected, openNamespace);
   }
+  const found = names.filter((name) => name.includes(typed)).slice(0, MAX_OPTIONS);
+  return [
+    element("input", {
+      id: "namespace", type: "search", list: "namespace-matches", "aria-label": "Find a namespace", placeholder: "Namespace", autocomplete: "off",
+      ref: follows(selected),
+      onFocus: ({ target }) => target.select(),
+      onInput: ({ target }) => update({ typed: target.value.toLowerCase() }),
+      onChange: ({ target }) => target.value && openNamespace(target.value),
+    }),
+    element("datalist", { id: "namespace-matches" }, found.map((value) => element("option", { key: value, value }))),
+  ];
 }
 
-export function renderHeader() {
-  renderNavigation();
-  document.querySelector("header").append(
+function header(requested) {
+  const { namespaces = [], namespace } = shell.context?.state.namespace === requested ? shell.context ?? {} : {};
+  const name = namespace?.name ?? requested;
+  const showsDemo = isDemo(namespaces, name);
+  // The demo's users belong to its shop, so the other pages lead back there.
+  const others = PAGE === "/users" && showsDemo ? undefined : name;
+  const leave = () => signOut().then(() => location.reload(), (error) => update({ signOutError: error.message }));
+  return element("header", {},
     element("a", { class: "brand", href: prefixedUrl("/") }, element("img", { src: "page/icon.svg", alt: "" }), "Tallyring"),
-    namespaceSelect, namespaceSearch, matches, demoBadge, navigation, signOutButton);
-  namespaceSelect.addEventListener("change", () => openNamespace(namespaceSelect.value));
-  namespaceSearch.addEventListener("change", () => namespaceSearch.value && openNamespace(namespaceSearch.value));
-  namespaceSearch.addEventListener("input", suggestNamespaces);
-  namespaceSearch.addEventListener("focus", () => namespaceSearch.select());
-  signOutButton.addEventListener("click", () => signOut().then(() => location.reload(), (error) => showWarning(error.message)));
-  addEventListener(UNAUTHENTICATED, showLogin);
+    selector(shell, name),
+    showsDemo && element("span", { id: "demo", class: "badge" }, "Generated demo data"),
+    element("nav", { "aria-label": "Pages" }, Object.entries(PAGES).map(([path, title]) => element("a", {
+      href: prefixedUrl(path, { namespace: path === "/users" ? usersNamespace(namespaces, name) : others }),
+      "aria-current": path === PAGE ? "page" : undefined,
+    }, title))),
+    shell.session && hasToken(shell.session) && element("button", { class: "quiet", onClick: leave }, "Sign out"),
+    shell.signOutError && element("span", { role: "alert", class: "error" }, shell.signOutError));
 }
+
+/** The content of a page, below a banner for a problem of the whole page. */
+export const main = ({ warning, isSevere, isBusy }, ...content) => element("main", { "aria-busy": isBusy },
+  element("div", { id: "warning", role: "alert", class: isSevere && "severe" }, warning), content);
+
+/**
+ * Shows a component, which gets the URL's query as `url`. Another namespace gets a new instance, and none exists
+ * without a session. So the data that the component holds cannot outlive either.
+ *
+ * @param isPublic whether the page stays readable without a token
+ */
+export function showPage(component, props, { isPublic = false } = {}) {
+  page = { component, props };
+  onStateChange(() => update());
+  addEventListener(UNAUTHENTICATED, () => update({ names: [], session: undefined, context: undefined, needsToken: !isPublic }));
+  update();
+}
+
+/** Offers Sign out on a page without a namespace. The page's own requests report a failure. */
+export const loadSession = () => fetchSession().then((session) => update({ session }), () => {});
 
 /** Fetches the session and the definitions that the page may need, and selects the namespace of the URL. */
 export async function loadContext(signal) {
   const state = readState();
   // This runs on every navigation, so a long list is fetched only once.
-  const [session, listed] = await Promise.all([fetchSession(signal), names.length > MAX_OPTIONS ? names : fetchNames(signal)]);
-  names = listed.filter((name) => canRead(session, name));
+  const [session, listed] = await Promise.all([fetchSession(signal), shell.names.length > MAX_OPTIONS ? shell.names : fetchNames(signal)]);
+  const names = listed.filter((name) => canRead(session, name));
   const needed = ["default", DEMO_USERS, ...(state.namespace ? [state.namespace] : names.slice(0, MAX_PROBED_NAMESPACES))];
   const namespaces = (await fetchNamespaces(needed, signal)).filter(({ name }) => canRead(session, name));
-  signOutButton.hidden = !hasToken(session);
-  renderSelector(state.namespace);
+  update({ session, names });
   const requested = findNamespace(namespaces, state.namespace);
   const namespace = PAGE === "/users" && !state.namespace
     ? findNamespace(namespaces, usersNamespace(namespaces, requested.name)) : requested;
-  renderSelector(namespace.name);
-  demoBadge.hidden = !isDemo(namespaces, namespace.name);
-  const ofUsers = usersNamespace(namespaces, namespace.name);
-  // The demo's users belong to its shop, so the other pages lead back there.
-  const leadsToShop = PAGE === "/users" && !demoBadge.hidden;
-  renderNavigation(leadsToShop ? undefined : namespace.name, ofUsers);
-  return { state, session, namespaces, namespace };
+  const context = { state, session, namespaces, namespace };
+  update({ context });
+  return context;
 }
