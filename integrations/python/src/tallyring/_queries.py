@@ -84,7 +84,6 @@ class Result(Row, total=False):
     since: str
     ranges_total: int
     ranges_included: int
-    ranges_outdated: int
 
 
 class Queries(ABC, Generic[R, D]):

@@ -3,6 +3,7 @@ package org.tallyring.query.scan;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -71,7 +72,7 @@ public final class RangeScan {
     ScanPlan plan = scan.plan();
     byte[] prefix = plan.getPrefix().toByteArray();
     byte[] part = plan.getContains().toByteArray();
-    String search = plan.getSearch().toLowerCase(Locale.ROOT);
+    String search = searchForm(plan.getSearch());
     if (prefix.length + part.length + search.length() + plan.getExceptCount() == 0) {
       return null;
     }
@@ -84,11 +85,14 @@ public final class RangeScan {
               && Bytes.indexOf(key, part) >= 0
               && !scan.excludes(keys, slot)
               && (search.isEmpty()
-                  || new String(key, StandardCharsets.UTF_8)
-                      .toLowerCase(Locale.ROOT)
-                      .contains(search));
+                  || searchForm(new String(key, StandardCharsets.UTF_8)).contains(search));
     }
     return matching;
+  }
+
+  /** An accent may be part of its letter, or follow it as in the file names of macOS. */
+  private static String searchForm(String text) {
+    return Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
   }
 
   /**
