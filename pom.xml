@@ -749,7 +749,7 @@
         <artifactId>caffeine</artifactId>
         <version>${caffeine.version}</version>
       </dependency>
-      <!-- Draws charts. Pages has its path in the jar, which includes the version. -->
+      <!-- These two render pages and draw charts. Pages has their paths, which include the versions. -->
       <dependency>
         <groupId>org.webjars.npm</groupId>
         <artifactId>preact</artifactId>
