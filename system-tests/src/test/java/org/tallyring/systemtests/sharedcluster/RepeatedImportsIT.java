@@ -1,6 +1,5 @@
 package org.tallyring.systemtests.sharedcluster;
 
-import java.nio.charset.StandardCharsets;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -125,7 +125,9 @@ final class RepeatedImportsIT {
 
     assertThat(shop.attempt(replay).stderr()).contains("--encoding: not given");
     assertTotal(100);
-    assertThat(shop.attempt(replay + " --encoding UTF-8").lastLine()).startsWith("recorded 100,").contains("rejected 1");
+    assertThat(shop.attempt(replay + " --encoding UTF-8").lastLine())
+        .startsWith("recorded 100,")
+        .contains("rejected 1");
     assertTotal(200);
   }
 

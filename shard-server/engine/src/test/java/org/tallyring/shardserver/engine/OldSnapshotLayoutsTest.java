@@ -61,7 +61,7 @@ final class OldSnapshotLayoutsTest {
             .row("users", "lamp", "ann", 1, NOON);
     return Batches.entry(
         Batches.changed(
-            batch.accepted(), each -> each.setRequestFingerprint(uid % 2 == 0 ? 2L * uid + 1 : 0)));
+            batch.accepted(), each -> Batches.ofRequest(each, uid % 2 == 0 ? 2L * uid + 1 : 0)));
   }
 
   @ParameterizedTest
