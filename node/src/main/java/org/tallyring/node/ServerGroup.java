@@ -24,8 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
+import org.tallyring.aggregator.server.ConnectionWarmUp;
 import org.tallyring.node.zookeeper.EnsembleZooKeeper;
 import org.tallyring.node.zookeeper.LocalZooKeeper;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
@@ -212,8 +214,17 @@ public final class ServerGroup implements AutoCloseable {
         async(
             () ->
                 AggregatorServer.start(
-                    config.apply(metrics()), this::warning, ready, this::outage));
+                    config.apply(metrics()),
+                    AdmissionControl.ofProcess(),
+                    this::warning,
+                    ready,
+                    this::outage));
     failWith(aggregator);
+  }
+
+  /** Runs a {@link ConnectionWarmUp} in the background, once the aggregator listens. */
+  void warmUpConnections() {
+    var unused = requireNonNull(aggregator).thenRunAsync(ConnectionWarmUp::run, executor);
   }
 
   /** Waits until the aggregator listens. */

@@ -20,9 +20,8 @@ import org.tallyring.proto.thread.TimerThread;
 public final class AdmissionControl {
   private static final Duration TICK = Duration.ofMillis(CallQueue.TICK);
 
-  @SuppressWarnings("FutureReturnValueIgnored") // A tick is never cancelled.
-  private static final AdmissionControl OF_PROCESS =
-      new AdmissionControl(System::nanoTime, new TimerThread("admission-control")::schedule);
+  private static final TimerThread TIMER = new TimerThread("admission-control");
+  private static final AdmissionControl OF_PROCESS = new AdmissionControl();
 
   private final LongSupplier millis;
   private final BiConsumer<Runnable, Duration> timer;
@@ -48,6 +47,12 @@ public final class AdmissionControl {
   @GuardedBy("this")
   private long activeAt;
 
+  /** Uses the JVM's clock. */
+  @SuppressWarnings("FutureReturnValueIgnored") // A tick is never cancelled.
+  public AdmissionControl() {
+    this(System::nanoTime, TIMER::schedule);
+  }
+
   AdmissionControl(LongSupplier nanos, BiConsumer<Runnable, Duration> timer) {
     this.timer = timer;
     millis = () -> TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
@@ -60,13 +65,9 @@ public final class AdmissionControl {
     return OF_PROCESS;
   }
 
-  /**
-   * Measures the queueing delay of an executor that does the work of calls.
-   *
-   * @return stops measuring; needless if the executor rejects tasks after its shutdown
-   */
-  public Runnable watch(Executor executor) {
-    return probes.add(executor);
+  /** Measures the queueing delay of an executor that does the work of calls, until it stops. */
+  public void watch(Executor executor) {
+    probes.add(executor);
   }
 
   /** Reports a queueing delay that no probe shows: that of the ranges of any shard. */

@@ -24,7 +24,8 @@ import java.util.function.Consumer;
  * could no longer meet its deadline. It then keeps a short queue, serves the newest call first, and
  * has its other calls rejected on arrival.
  *
- * <p>Most HTTP clients declare no deadline. They reveal it when they leave.
+ * <p>Most HTTP clients declare no deadline. They reveal it when they leave, but by then a surge has
+ * opened thousands of connections. So their flow is also shed once it is long and keeps growing.
  */
 final class CallQueue {
   static final int TICK = 25;
@@ -43,6 +44,20 @@ final class CallQueue {
 
   /** A caller that leaves earlier has reasons of its own. */
   private static final int MIN_TIMEOUT = 100;
+
+  /** Fewer callers that leave say nothing about the timeout of the others. */
+  private static final double MIN_LEAVING_SHARE = 0.2;
+
+  static final long NO_TIMEOUT = Long.MAX_VALUE;
+
+  /** A flow of calls without a deadline is shed once it has both grown and waited for this long. */
+  private static final int MAX_GROWTH = 1_000;
+
+  /** A flow grows while it gains 5% within this time. */
+  private static final int GROWTH_STEP = 200;
+
+  /** The calls of a pause arrive together, so growth is ignored for as long again, up to this. */
+  private static final int MAX_CATCH_UP = 3_000;
 
   /** The shedding of a flow ends after this time without a rejection. */
   private static final int QUIET = 1_000;
@@ -93,8 +108,22 @@ final class CallQueue {
     int running;
     long rejectedAt;
 
-    /** The timeout of the last caller that has left. It applies to all while the flow is shed. */
-    long timeout = Long.MAX_VALUE;
+    // The running and waiting weight at the last step of its growth, and the times of that growth.
+    int peak;
+    long peakAt;
+    long growsSince;
+
+    /** The share of the recent calls whose callers have left. */
+    double leavingShare;
+
+    /** Whether a caller has shown patience. Others then leave early because they were read late. */
+    boolean waitsLong;
+
+    /**
+     * The timeout of the last caller that has left. It applies to all while the flow is shed. It
+     * rises again, because the impatient callers may be gone.
+     */
+    long timeout = NO_TIMEOUT;
 
     Flow(FlowKey key) {
       this.key = key;
@@ -113,6 +142,7 @@ final class CallQueue {
               .thenComparingLong(flow -> flow.waiting.first().number));
 
   private long now;
+  private long caughtUpAt;
   private long arrivals;
   private int running;
   private int reservedCalls;
@@ -127,6 +157,7 @@ final class CallQueue {
   /** Advances the time. A long silence may be a pause of the process, which ages no call. */
   void advance(long elapsed) {
     now += Math.min(elapsed, 4 * TICK);
+    caughtUpAt = elapsed > MAX_GROWTH ? now + Math.min(elapsed, MAX_CATCH_UP) : caughtUpAt;
   }
 
   /** Starts, queues or rejects a call. */
@@ -143,7 +174,9 @@ final class CallQueue {
       call.reserved = true;
       reservedCalls++;
       start(flow, call);
-    } else if (!tryReject(flow)) {
+    } else if (shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow)) {
+      flow.rejectedAt = now;
+    } else {
       call.state = State.WAITING;
       flow.waiting.add(call);
       waiting++;
@@ -152,18 +185,18 @@ final class CallQueue {
     return call.state;
   }
 
-  private boolean tryReject(Flow flow) {
-    boolean full = shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow);
-    flow.rejectedAt = full ? now : flow.rejectedAt;
-    return full;
-  }
-
   /** Ends a call that has its response, or whose caller has left. Repeated calls do nothing. */
   void end(Call call, boolean left) {
     Flow flow = flowOf(call);
     long age = now - call.arrivedAt;
     boolean timedOut = left && age >= MIN_TIMEOUT;
-    flow.timeout = timedOut ? age : shed.contains(flow) ? flow.timeout : Long.MAX_VALUE;
+    flow.leavingShare += ((timedOut ? 1 : 0) - flow.leavingShare) / 64;
+    flow.waitsLong |= age >= MAX_GROWTH;
+    if (timedOut && flow.leavingShare > MIN_LEAVING_SHARE && !flow.waitsLong) {
+      flow.timeout = age;
+    } else if (!shed.contains(flow) || flow.waitsLong) {
+      flow.timeout = NO_TIMEOUT;
+    }
     if (call.state == State.RUNNING) {
       if (needsTicks()) {
         limit.ended(now - call.startedAt, Math.min(call.timeout, flow.timeout));
@@ -200,6 +233,7 @@ final class CallQueue {
     int maxWait =
         shed.stream().anyMatch(flow -> flow.key.patient()) ? MAX_WAIT_WHILE_SHEDDING : MAX_WAIT;
     for (Flow flow : List.copyOf(turns)) {
+      shedIfGrowing(flow, unread);
       while (!flow.waiting.isEmpty() && isLate(flow.waiting.first(), maxWait)) {
         Call late = flow.waiting.first();
         rejectOldest(flow);
@@ -208,6 +242,7 @@ final class CallQueue {
     }
     startWaiting();
     for (Flow flow : List.copyOf(shed)) {
+      flow.timeout += flow.timeout == NO_TIMEOUT ? 0 : TICK / 8;
       if (now - flow.rejectedAt >= QUIET) {
         shed.remove(flow);
         removeIfUnused(flow);
@@ -244,6 +279,22 @@ final class CallQueue {
   /** The shed flows share a short queue, which only refills the limit when calls end together. */
   private int maxWaiting(Flow flow) {
     return Math.max(1, limit.value() / 8 / shed.size() / flow.key.kind().weight);
+  }
+
+  private void shedIfGrowing(Flow flow, int unread) {
+    int size = flow.running + (flow.waiting.size() + unread) * flow.key.kind().weight;
+    if (now - flow.peakAt > GROWTH_STEP || now < caughtUpAt) {
+      flow.growsSince = now;
+    } else if (size - flow.peak <= flow.peak / 20) {
+      return;
+    }
+    flow.peak = size;
+    flow.peakAt = now;
+    Call oldest = flow.waiting.first();
+    if (oldest.timeout == NO_TIMEOUT
+        && now - Math.max(oldest.arrivedAt, flow.growsSince) >= MAX_GROWTH) {
+      shed(flow);
+    }
   }
 
   /** One very short deadline says nothing about the calls that have time to spare. */

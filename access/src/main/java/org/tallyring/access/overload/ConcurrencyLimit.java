@@ -15,7 +15,7 @@ final class ConcurrencyLimit {
   private static final int MAX_UNUSED = 128;
 
   private static final int MIN_TARGET = 35;
-  private static final int MAX_TARGET = 500;
+  private static final int MAX_TARGET = 750;
 
   // The factors per tick.
   private static final double YIELD = 0.98;
@@ -66,7 +66,7 @@ final class ConcurrencyLimit {
    */
   void tick(long taskDelay, boolean yields, int running, boolean reached) {
     // A call waits for a thread about ten times.
-    boolean delayed = taskDelay >= Math.max(5, Math.round(target / 20));
+    boolean delayed = taskDelay >= Math.max(5, Math.min(CallQueue.TICK, Math.round(target / 20)));
     sinceCongestion = delayed ? 0 : Math.min(MEMORY, sinceCongestion + CallQueue.TICK);
     boolean congested = sinceCongestion < MEMORY;
     double slowness = Math.max(sinceEnd / target, weights > 0 ? slownesses / weights : 0);

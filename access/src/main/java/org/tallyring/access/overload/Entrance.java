@@ -137,7 +137,7 @@ public final class Entrance {
         new CallQueue.Call(
             namespace,
             kind,
-            deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.MILLISECONDS),
+            deadline == null ? CallQueue.NO_TIMEOUT : deadline.timeRemaining(TimeUnit.MILLISECONDS),
             state -> {
               try {
                 executor.execute(() -> decide.accept(state));
@@ -183,8 +183,18 @@ public final class Entrance {
     var unusedCancellation = result.whenComplete((response, failure) -> read.cancel(false));
   }
 
+  /** Counts the rejection of a call whose namespace is not known, and returns its error. */
+  public StatusRuntimeException rejectUnread() {
+    countRejection(OTHER);
+    return anyRejection();
+  }
+
   private StatusRuntimeException rejection(String namespace) {
     var unused = reportedNames.get(namespace).thenAccept(this::countRejection);
+    return anyRejection();
+  }
+
+  private static StatusRuntimeException anyRejection() {
     return REJECTIONS.get(ThreadLocalRandom.current().nextInt(REJECTIONS.size()));
   }
 

@@ -1,7 +1,7 @@
 package org.tallyring.access.overload;
 
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
@@ -28,26 +28,23 @@ final class QueueProbes {
     }
   }
 
-  private final List<Probe> probes = new CopyOnWriteArrayList<>();
+  private final Map<Executor, Probe> probes = new ConcurrentHashMap<>();
   private final LongSupplier millis;
 
   QueueProbes(LongSupplier millis) {
     this.millis = millis;
   }
 
-  /** Adds an executor, and returns the action that removes it. */
-  Runnable add(Executor executor) {
-    Probe probe = new Probe(executor);
-    probes.add(probe);
-    return () -> probes.remove(probe);
+  /** Adds an executor, unless another server of the process has. */
+  void add(Executor executor) {
+    probes.computeIfAbsent(executor, Probe::new);
   }
 
   /** Returns the longest wait of the earlier probes in milliseconds, and sends the next ones. */
-  @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The loop iterates over a snapshot.
   long sample() {
     long now = millis.getAsLong();
     long longest = 0;
-    for (Probe probe : probes) {
+    for (Probe probe : probes.values()) {
       if (probe.queued) {
         longest = Math.max(longest, now - probe.sentAt);
         continue;
@@ -58,7 +55,7 @@ final class QueueProbes {
       try {
         probe.executor.execute(probe);
       } catch (RejectedExecutionException stopped) {
-        probes.remove(probe);
+        probes.remove(probe.executor);
       }
     }
     return longest;

@@ -16,7 +16,7 @@ import org.tallyring.proto.v1.ErrorReason;
  * as remains free, so it always leaves room for others. A lone request always fits. Thread-safe.
  */
 public final class RequestMemory {
-  /** The tenant of requests without a valid credential. */
+  /** Begins the names of the tenants without a valid credential, who have one share together. */
   public static final String ANONYMOUS = "(anonymous)";
 
   static final int MAX_TINY_BYTES = 4 << 10;
@@ -122,7 +122,7 @@ public final class RequestMemory {
 
   @GuardedBy("this")
   private @Nullable Share shareOf(long total) {
-    if (tenant.equals(ANONYMOUS)) {
+    if (tenant.startsWith(ANONYMOUS)) {
       // Health checks and logins must pass while other anonymous requests fill their share.
       return total <= MAX_TINY_BYTES ? null : UNAUTHENTICATED;
     }

@@ -83,7 +83,15 @@ final class DeadlineSimulationTest {
     void step(int left) {
       if (left > 0) {
         work(STEP_COST, () -> step(left - 1));
-      } else if (finish(Outcome.SERVED)) {
+      } else if (commitCost == 0) {
+        respond();
+      } else {
+        commit(this);
+      }
+    }
+
+    void respond() {
+      if (finish(Outcome.SERVED)) {
         servedPerSecond.add((int) (now / SECOND));
         exit.end(/* left= */ false);
       }
@@ -121,6 +129,10 @@ final class DeadlineSimulationTest {
   /** Until then, a third of the calls wait without using the thread. */
   private long failoverEnd;
 
+  /** The cost of a group commit, which all calls that are ready share. */
+  private long commitCost;
+
+  private final List<Request> uncommitted = new ArrayList<>();
   private @Nullable Deadline deadline;
   private final AdmissionControl control =
       new AdmissionControl(
@@ -142,6 +154,19 @@ final class DeadlineSimulationTest {
     at(busyUntil, done);
   }
 
+  private void commit(Request request) {
+    uncommitted.add(request);
+    if (uncommitted.size() == 1) {
+      work(
+          commitCost,
+          () -> {
+            List<Request> group = List.copyOf(uncommitted);
+            uncommitted.clear();
+            group.forEach(Request::respond);
+          });
+    }
+  }
+
   /** Plans calls at random times between two seconds, at a multiple of the capacity. */
   private void offer(String namespace, double load, int timeoutMillis, int from, int to) {
     random
@@ -154,7 +179,7 @@ final class DeadlineSimulationTest {
   }
 
   private void run() {
-    var unused = control.watch(task -> work(0, task));
+    control.watch(task -> work(0, task));
     for (Event next = events.poll(); next != null; next = events.poll()) {
       now = next.time();
       next.action().run();
@@ -212,6 +237,47 @@ final class DeadlineSimulationTest {
     run();
 
     assertThat(lowestUsefulWork(20)).isGreaterThan(0.8);
+  }
+
+  @Test
+  void aSurgeWithoutDeadlinesIsShedBeforeItsCallersLeave() {
+    declared = false;
+    offer("flood", 1.7, 2_000, 0, 10);
+    run();
+
+    assertThat(outcomes(request -> true)).containsOnly(Outcome.SERVED, Outcome.REJECTED);
+  }
+
+  /** A caller also seems to leave early if the server has read its call late. */
+  @Test
+  void aFewCallersThatLeaveEarlyDoNotThrottleTheOthers() {
+    declared = false;
+    commitCost = 30_000;
+    offer("flood", 3, 2_000, 0, 20);
+    offer("flood", 0.05, 150, 5, 6);
+    run();
+
+    // The commits take about half of the thread.
+    assertThat(lowestUsefulWork(20)).isGreaterThan(0.4);
+  }
+
+  @Test
+  void callersWithoutDeadlinesOutlastAPauseAndAFailover() {
+    declared = false;
+    offer("flood", 0.5, 10_000, 0, 25);
+    stall(3, 3_000);
+    at(15 * SECOND, () -> failoverEnd = 20 * SECOND);
+    run();
+
+    assertThat(outcomes(request -> true)).containsOnly(Outcome.SERVED);
+  }
+
+  @Test
+  void aSurgeThatFitsItsDeclaredDeadlinesPasses() {
+    offer("flood", 2, 10_000, 0, 3);
+    run();
+
+    assertThat(outcomes(request -> true)).containsOnly(Outcome.SERVED);
   }
 
   @Test

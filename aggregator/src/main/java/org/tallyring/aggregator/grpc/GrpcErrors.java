@@ -1,13 +1,19 @@
 package org.tallyring.aggregator.grpc;
 
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestContext;
+import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.grpc.GrpcExceptionHandlerFunction;
+import com.linecorp.armeria.common.grpc.protocol.StatusMessageEscaper;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
@@ -20,6 +26,8 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
       Metadata.Key.of(
           "grpc-status-details-bin",
           ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
+
+  private static final String ARMERIA = "com.linecorp.";
 
   /** Maps Armeria's own exceptions, such as a closed connection. */
   private static final GrpcExceptionHandlerFunction DEFAULT_HANDLER =
@@ -57,6 +65,25 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     return error.getStatus();
   }
 
+  /** Renders the whole response of a call that has not reached the gRPC service. */
+  public static ResponseHeaders trailersOnly(String contentType, Throwable failure) {
+    com.google.rpc.Status status = Errors.toProto(failure);
+    return ResponseHeaders.builder(HttpStatus.OK)
+        .set(HttpHeaderNames.CONTENT_TYPE, contentType)
+        .setInt("grpc-status", status.getCode())
+        .set("grpc-message", StatusMessageEscaper.escape(status.getMessage()))
+        .set(DETAILS.name(), Base64.getEncoder().encodeToString(status.toByteArray()))
+        .endOfStream(true)
+        .build();
+  }
+
+  public static StatusRuntimeException tooLarge() {
+    return Errors.of(
+        Status.Code.RESOURCE_EXHAUSTED,
+        ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+        "request: too large (expected: a message of at most 4 MiB)");
+  }
+
   private static StatusRuntimeException withReason(Throwable failure) {
     return Errors.fromProto(Errors.toProto(failure));
   }
@@ -72,6 +99,11 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
         status.getCode() == Status.Code.UNKNOWN
             ? DEFAULT_HANDLER.apply(context, status, cause, new Metadata())
             : status;
+    // Armeria's own error has no text, or names its class.
+    if (mapped.getCode() == Status.Code.RESOURCE_EXHAUSTED
+        && Objects.toString(mapped.getDescription(), ARMERIA).startsWith(ARMERIA)) {
+      return tooLarge();
+    }
     // Armeria returns UNKNOWN for an exception that it does not recognize.
     return mapped.getCode() == Status.Code.UNKNOWN ? cause : mapped.asRuntimeException();
   }

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.grpc;
 
 import com.google.common.primitives.Longs;
+import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Deadline;
 import java.time.Duration;
@@ -14,14 +15,18 @@ public final class RequestTimeouts {
 
   private RequestTimeouts() {}
 
-  /** Returns the deadline of the request that the current thread handles, if it has one. */
+  /** Returns the deadline that the caller of the current request has declared, if any. */
   public static @Nullable Deadline current() {
     ServiceRequestContext context = ServiceRequestContext.currentOrNull();
     if (context == null || context.requestTimeoutMillis() <= 0) {
       return null;
     }
-    Long declared = Longs.tryParse(context.request().headers().get(HEADER, ""));
+    RequestHeaders headers = context.request().headers();
+    Long declared = Longs.tryParse(headers.get(HEADER, ""));
     long millis = declared == null || declared < 1 ? Long.MAX_VALUE : declared;
+    if (millis == Long.MAX_VALUE && !headers.contains("grpc-timeout")) {
+      return null;
+    }
     Duration left = remaining(context, Math.min(millis, context.requestTimeoutMillis()));
     return Deadline.after(left.toMillis(), TimeUnit.MILLISECONDS);
   }

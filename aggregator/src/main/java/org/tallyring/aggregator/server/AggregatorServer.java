@@ -101,11 +101,6 @@ public final class AggregatorServer implements AutoCloseable {
 
   private static final Logger logger = LoggerFactory.getLogger(AggregatorServer.class);
 
-  static {
-    // All aggregators of a process share these loops, which never stop.
-    CommonPools.workerGroup().forEach(AdmissionControl.ofProcess()::watch);
-  }
-
   private final AggregatorServices services;
   private final SettableHealthChecker health;
   private final GracefulShutdown shutdown;
@@ -113,12 +108,14 @@ public final class AggregatorServer implements AutoCloseable {
 
   private AggregatorServer(
       AggregatorConfig config,
+      AdmissionControl control,
       Supplier<Optional<String>> warning,
       BooleanSupplier ready,
       Supplier<Optional<String>> outage) {
     ServerSecurity security = config.security();
     SecurityMeters.register(config.metrics(), security, config.host());
-    services = AggregatorServices.start(config);
+    CommonPools.workerGroup().forEach(control::watch);
+    services = AggregatorServices.start(config, control);
     health = new SettableHealthChecker(false);
     var unused = services.complete().thenRun(() -> health.setHealthy(true));
 
@@ -127,10 +124,7 @@ public final class AggregatorServer implements AutoCloseable {
     OpenStreams streams = new OpenStreams();
     shutdown = new GracefulShutdown(streams);
     DeniedCallLog denials = new DeniedCallLog(security, config.clock());
-    NewConnections newConnections =
-        new NewConnections(
-            AdmissionControl.ofProcess().unreadConnections(),
-            AdmissionControl.ofProcess()::isShedding);
+    var newConnections = new NewConnections(control.unreadConnections(), control::isShedding);
     ServerBuilder builder =
         serverBuilder(new InetSocketAddress(config.host(), config.port()), security)
             .blockingTaskExecutor(4)
@@ -159,7 +153,10 @@ public final class AggregatorServer implements AutoCloseable {
                         pipeline,
                         security.certificates() != null,
                         newConnections.reachedLoop(pipeline.channel()),
-                        shutdown::track))
+                        http2 -> {
+                          shutdown.track(http2);
+                          CallFloods.install(http2, control::isShedding, services.entrance());
+                        }))
             .service(
                 GrpcService.builder()
                     .addServices(services.grpcServices())
@@ -277,22 +274,24 @@ public final class AggregatorServer implements AutoCloseable {
    */
   public static AggregatorServer start(
       AggregatorConfig config, Supplier<Optional<String>> warning) {
-    return start(config, warning, () -> true, Optional::empty);
+    return start(config, AdmissionControl.ofProcess(), warning, () -> true, Optional::empty);
   }
 
   /**
    * As {@link #start(AggregatorConfig, Supplier)}, with further conditions for the probes.
    *
+   * @param control admits the calls of all servers of the process
    * @param ready must hold for {@code /readyz}
    * @param outage supplies a cause that fails {@code /healthz} and {@code /readyz}; empty if there
    *     is none
    */
   public static AggregatorServer start(
       AggregatorConfig config,
+      AdmissionControl control,
       Supplier<Optional<String>> warning,
       BooleanSupplier ready,
       Supplier<Optional<String>> outage) {
-    AggregatorServer aggregator = new AggregatorServer(config, warning, ready, outage);
+    AggregatorServer aggregator = new AggregatorServer(config, control, warning, ready, outage);
     try {
       aggregator.server.start().join();
     } catch (RuntimeException failure) {

@@ -76,7 +76,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final QueryWatches watches;
   private final Entrance entrance;
 
-  private AggregatorServices(AggregatorConfig config) {
+  private AggregatorServices(AggregatorConfig config, AdmissionControl control) {
     loop = NetworkLoop.start("tallyring-aggregator");
     this.config = config;
     requestLoops = new RequestLoops(loop);
@@ -104,7 +104,7 @@ public final class AggregatorServices implements AutoCloseable {
             loop);
     entrance =
         new Entrance(
-            AdmissionControl.ofProcess(),
+            control,
             config.metrics(),
             "aggregator",
             name -> namespaces.resolve(name, ""),
@@ -131,8 +131,8 @@ public final class AggregatorServices implements AutoCloseable {
   }
 
   /** Starts discovery and collection. The configured host and port are not used. */
-  public static AggregatorServices start(AggregatorConfig config) {
-    return new AggregatorServices(config);
+  public static AggregatorServices start(AggregatorConfig config, AdmissionControl control) {
+    return new AggregatorServices(config, control);
   }
 
   /** Returns the gRPC services. */

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -63,8 +62,6 @@ final class CancelledCallsTest {
   @AfterEach
   void stop() {
     running.close();
-    // The other tests of this process share its admission control.
-    await().until(() -> !AdmissionControl.ofProcess().isShedding());
   }
 
   /** The histogram follows a full collection, so it has only reachable objects. */

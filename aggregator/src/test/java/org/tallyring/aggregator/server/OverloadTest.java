@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import com.linecorp.armeria.common.CommonPools;
 import io.grpc.Context;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
@@ -27,12 +30,17 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
 
 /** Tests admission over real connections. The shards never respond to the namespace default. */
 final class OverloadTest {
@@ -41,7 +49,6 @@ final class OverloadTest {
   private final Map<String, Context> received = new ConcurrentHashMap<>();
   private final Map<String, ListenableFuture<RecordResponse>> flood = new LinkedHashMap<>();
   private RunningAggregator running;
-  private Runnable endCongestion;
 
   @BeforeEach
   void start() throws Exception {
@@ -55,29 +62,23 @@ final class OverloadTest {
             call.onCompleted();
           }
         });
-    endCongestion = AdmissionControl.ofProcess().watch(probe -> {});
+    // A probe that never runs looks like a congested thread.
+    running.admission.watch(probe -> {});
   }
 
   @AfterEach
   void stop() throws Exception {
-    endCongestion.run();
-    flood.values().forEach(call -> call.cancel(true));
-    // The other tests of this process share its admission control.
-    await()
-        .until(
-            () ->
-                running
-                    .get("/metrics")
-                    .body()
-                    .contains("tallyring_queued_calls{server=\"aggregator\"} 0"));
-    await().until(() -> !AdmissionControl.ofProcess().isShedding());
     running.close();
   }
 
   private void sendFlood(int calls) {
+    sendFlood("default", calls);
+  }
+
+  private void sendFlood(String namespace, int calls) {
     for (int i = 0; i < calls; i++) {
       String key = "flood-" + flood.size();
-      RecordRequest.Builder request = RecordRequest.newBuilder();
+      RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(namespace);
       request.addIncrementsBuilder().setMetric("clicks").setKey(ByteString.copyFromUtf8(key));
       flood.put(key, CounterServiceGrpc.newFutureStub(running.channel).record(request.build()));
     }
@@ -130,7 +131,7 @@ final class OverloadTest {
           .until(
               () -> {
                 sendFlood(50);
-                return AdmissionControl.ofProcess().isShedding();
+                return running.admission.isShedding();
               });
       await()
           .pollInSameThread()
@@ -163,7 +164,61 @@ final class OverloadTest {
             () ->
                 assertThat(running.get("/metrics").body())
                     .contains("tallyring_shed_calls_total{namespace=\"default\""));
-    assertThat(AdmissionControl.ofProcess().problem().orElseThrow()).contains("default");
+    assertThat(running.admission.problem().orElseThrow()).contains("default");
+  }
+
+  @Test
+  void aCachedTopKPassesStalledScansWhileAnotherNamespaceIsShed() throws Exception {
+    running.servers.stubs.on(ScanServiceGrpc.getScanMethod(), (request, call) -> {});
+    QueryRequest.Builder scan =
+        QueryRequest.newBuilder()
+            .setMetric("clicks")
+            .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
+            .setRankKeys(true)
+            .setK(10);
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              for (int i = 0; i < 10; i++) {
+                scan.setContains(ByteString.copyFromUtf8(flood.size() + "-" + i));
+                var unused = QueryServiceGrpc.newFutureStub(running.channel).query(scan.build());
+              }
+              sendFlood("third", 50);
+              return !shedCalls().isEmpty();
+            });
+
+    assertThat(running.get("/v1/namespaces/default/metrics/clicks/top-k?window=all").statusCode())
+        .isEqualTo(200);
+  }
+
+  @Test
+  void aFloodedConnectionRejectsCallsByTheirHeadersAndStaysUsable() {
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              // The calls pile up in the socket while the event loops are busy.
+              Semaphore sent = new Semaphore(0);
+              CommonPools.workerGroup().forEach(loop -> loop.execute(sent::acquireUninterruptibly));
+              try {
+                sendFlood(2 * CallFloods.FLOOD_CALLS);
+              } finally {
+                sent.release(Iterables.size(CommonPools.workerGroup()));
+              }
+              return running.admission.problem().orElse("").contains("(other)");
+            });
+    await().until(() -> flood.values().stream().allMatch(ListenableFuture::isDone));
+
+    assertThat(shedCalls()).isNotEmpty().doesNotContainAnyElementsOf(received.keySet());
+    assertThat(flood.keySet())
+        .map(key -> Errors.reasonOf(failure(key)))
+        .isSubsetOf(ErrorReason.ERROR_REASON_OVERLOADED, ErrorReason.ERROR_REASON_DEADLINE);
+    RecordRequest.Builder last = RecordRequest.newBuilder().setNamespace("other");
+    last.addIncrementsBuilder().setKey(ByteString.copyFromUtf8("last"));
+    assertThat(
+            CounterServiceGrpc.newBlockingStub(running.channel).record(last.build()).getApplied())
+        .isEqualTo(1);
   }
 
   @Test

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.testkit.Waits;
@@ -53,8 +52,6 @@ final class RejectionsTest {
   @AfterEach
   void stop() {
     secured.close();
-    // The other tests of this process share its admission control.
-    await().until(() -> !AdmissionControl.ofProcess().isShedding());
   }
 
   @Test
@@ -109,30 +106,26 @@ final class RejectionsTest {
     String blog = "blog:" + secured.token("blog", "ingest:blog");
     WebClient client = WebClient.of("h2c://127.0.0.1:" + secured.running.aggregator.port());
     List<CompletableFuture<AggregatedHttpResponse>> flood = new ArrayList<>();
-    Runnable endCongestion = AdmissionControl.ofProcess().watch(probe -> {});
-    try {
-      await()
-          .pollInSameThread()
-          .until(
-              () -> {
-                for (int i = 0; i < 20; i++) {
-                  flood.add(track(client, shop, "test"));
-                }
-                return flood.stream()
-                    .anyMatch(each -> each.isDone() && each.join().status().code() == 429);
-              });
+    secured.running.admission.watch(probe -> {});
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              for (int i = 0; i < 20; i++) {
+                flood.add(track(client, shop, "test"));
+              }
+              return flood.stream()
+                  .anyMatch(each -> each.isDone() && each.join().status().code() == 429);
+            });
 
-      assertThat(track(client, blog, "test").join().status().code()).isEqualTo(200);
+    assertThat(track(client, blog, "test").join().status().code()).isEqualTo(200);
 
-      long began = System.nanoTime();
-      assertThat(track(client, shop, "analytics-node-next/latest").join().status().code())
-          .isIn(429, 504);
-      assertThat(Duration.ofNanos(System.nanoTime() - began))
-          .as("the server waits for an SDK that ignores Retry-After")
-          .isGreaterThanOrEqualTo(Duration.ofMillis(500));
-    } finally {
-      endCongestion.run();
-    }
+    long began = System.nanoTime();
+    assertThat(track(client, shop, "analytics-node-next/latest").join().status().code())
+        .isIn(429, 504);
+    assertThat(Duration.ofNanos(System.nanoTime() - began))
+        .as("the server waits for an SDK that ignores Retry-After")
+        .isGreaterThanOrEqualTo(Duration.ofMillis(500));
   }
 
   private static CompletableFuture<AggregatedHttpResponse> track(

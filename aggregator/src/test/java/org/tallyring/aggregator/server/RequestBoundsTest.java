@@ -2,6 +2,7 @@ package org.tallyring.aggregator.server;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
@@ -28,6 +29,7 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +40,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 
 /**
@@ -181,6 +184,38 @@ final class RequestBoundsTest {
           .isEqualTo(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE);
     }
     assertThat(record("shop", shop, LARGE_BYTES).getApplied()).isEqualTo(1);
+  }
+
+  @Test
+  void anOversizedMessageHasAText() {
+    RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace("shop");
+    request.addIncrementsBuilder().setKey(ByteString.copyFrom(new byte[5 << 20]));
+    var stub = CounterServiceGrpc.newBlockingStub(secured.channel(shop));
+
+    for (String compression : List.of("identity", "gzip")) {
+      assertThatThrownBy(() -> stub.withCompression(compression).record(request.build()))
+          .hasMessage(
+              "RESOURCE_EXHAUSTED: request: too large (expected: a message of at most 4 MiB)");
+    }
+  }
+
+  @Test
+  @Tag(Tier.EXTENDED)
+  void aStalledMessageGetsAStatus() throws Exception {
+    assertThat(head(begin("POST " + RECORD, GRPC, shop, "content-length: 100")))
+        .startsWith("HTTP/1.1 200")
+        .contains("grpc-status: 4");
+  }
+
+  @Test
+  void aStalledStrangerLeavesRoomForWriteKeysFromOtherAddresses() throws Exception {
+    hold(RequestMemory.ANONYMOUS + "127.0.0.1", HEAP / 64);
+    assertThat(track("blog:" + blog, /* gzip= */ false)).isEqualTo(429);
+    assertThat(secured.running.admission.problem()).isPresent();
+    release();
+
+    hold(RequestMemory.ANONYMOUS + "192.0.2.1", HEAP / 64);
+    assertThat(track("blog:" + blog, /* gzip= */ false)).isEqualTo(200);
   }
 
   @Test

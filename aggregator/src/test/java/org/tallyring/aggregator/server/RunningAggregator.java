@@ -13,12 +13,14 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
@@ -29,6 +31,7 @@ final class RunningAggregator implements AutoCloseable {
 
   final MovableClock clock = new MovableClock("2026-01-15T10:30:00Z");
   final FakeShards shards = new FakeShards(clock, 4, "shard-1", "shard-2");
+  final AdmissionControl admission = new AdmissionControl();
   final TcpShards servers;
   final AggregatorServer aggregator;
   final ManagedChannel channel;
@@ -57,7 +60,11 @@ final class RunningAggregator implements AutoCloseable {
                 new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
                 sites,
                 security,
-                ServerLimits.DEFAULT));
+                ServerLimits.DEFAULT),
+            admission,
+            Optional::empty,
+            () -> true,
+            Optional::empty);
     aggregator.complete().orTimeout(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     channel =
         Grpc.newChannelBuilder(

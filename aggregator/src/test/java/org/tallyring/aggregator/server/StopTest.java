@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.tallyring.access.overload.AdmissionControl;
 
 final class StopTest {
 
@@ -69,6 +70,7 @@ final class StopTest {
                     cluster.servers.addresses(),
                     cluster.clock,
                     new PrometheusMeterRegistry(PrometheusConfig.DEFAULT)),
+                new AdmissionControl(),
                 Optional::empty,
                 () -> true,
                 outage::get)) {

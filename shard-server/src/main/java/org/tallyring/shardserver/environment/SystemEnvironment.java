@@ -51,7 +51,7 @@ public record SystemEnvironment(ShardClock clock, StateMemory memory) implements
   @Override
   public ExecutorService newLoop(String name) {
     Loop loop = new Loop(name);
-    var unused = AdmissionControl.ofProcess().watch(loop);
+    AdmissionControl.ofProcess().watch(loop);
     return loop;
   }
 

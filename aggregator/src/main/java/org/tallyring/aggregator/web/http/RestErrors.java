@@ -20,6 +20,7 @@ import com.linecorp.armeria.server.ServerErrorHandler;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.ExceptionHandlerFunction;
+import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.grpc.ClientDisconnects;
+import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.v1.ErrorReason;
@@ -69,6 +71,10 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
     }
     if (Errors.toProto(root).getCode() == Status.Code.INTERNAL.value()) {
       logger.error("A request failed: {}", context, cause);
+    }
+    if (context.config().service().as(GrpcService.class) != null) {
+      String type = context.request().headers().get(HttpHeaderNames.CONTENT_TYPE, "");
+      return HttpResponse.of(GrpcErrors.trailersOnly(type, root));
     }
     return render(root).toHttpResponse();
   }

@@ -5,20 +5,16 @@ import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import com.linecorp.armeria.server.annotation.AnnotatedService;
 import com.linecorp.armeria.server.grpc.GrpcService;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,10 +29,10 @@ import org.tallyring.access.overload.CallClass;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.grpc.ClientDisconnects;
+import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.RequestCharges;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.NameRules;
 
 /**
@@ -118,7 +114,15 @@ public final class RestLimit extends SimpleDecoratingHttpService {
           return admit(context, HttpRequest.of(request.headers(), body), route, keyed);
         };
     return HttpResponse.of(
-        read(context, request, memory).thenApply(context.makeContextAware(arrived)));
+        read(context, request, memory)
+            .whenComplete(
+                (body, failure) -> {
+                  if (anonymous && failure instanceof StatusRuntimeException) {
+                    // The status must show that Segment's batches may be lost.
+                    var unusedError = entrance.rejectUnread();
+                  }
+                })
+            .thenApply(context.makeContextAware(arrived)));
   }
 
   /**
@@ -183,25 +187,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     return HttpResponse.of(
         read(context, request, memory)
             .whenComplete((body, failure) -> memory.release())
-            .thenApply(context.makeContextAware(arrived))
-            .exceptionally(
-                failure ->
-                    Errors.unwrap(failure) instanceof StatusRuntimeException rejection
-                        ? grpcError(request.headers(), rejection)
-                        : HttpResponse.ofFailure(failure)));
-  }
-
-  private static HttpResponse grpcError(RequestHeaders request, StatusRuntimeException error) {
-    com.google.rpc.Status status = Errors.toProto(error);
-    return HttpResponse.of(
-        ResponseHeaders.builder(HttpStatus.OK)
-            .set(HttpHeaderNames.CONTENT_TYPE, request.get(HttpHeaderNames.CONTENT_TYPE, ""))
-            .setInt("grpc-status", status.getCode())
-            .set("grpc-message", status.getMessage())
-            .set(
-                "grpc-status-details-bin", Base64.getEncoder().encodeToString(status.toByteArray()))
-            .endOfStream(true)
-            .build());
+            .thenApply(context.makeContextAware(arrived)));
   }
 
   /** The handler of a stream releases each message once it has passed it on. */
@@ -227,10 +213,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
                 piece -> {
                   if (body.size() + piece.length() > RequestBody.MAX_BYTES) {
                     // Only gRPC gets here, because Armeria limits the other routes.
-                    throw Errors.of(
-                        Status.Code.RESOURCE_EXHAUSTED,
-                        ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
-                        "request: too large (expected: a message of at most 4 MiB)");
+                    throw GrpcErrors.tooLarge();
                   }
                   memory.add(piece.length());
                   body.writeBytes(piece.array());
@@ -241,13 +224,16 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     return whole;
   }
 
-  /** Names the tenant of a request whose namespace is not known yet. */
+  /**
+   * Names the tenant of a request whose namespace is not known yet. Each address without a token is
+   * one, so that a stranger's stalled uploads leave room for those with a write key in the body.
+   */
   private static String callerTenant(ServiceRequestContext context, boolean anonymousRoute) {
     Caller caller =
         RestAuthorizer.identify(context, RestAuthorizer.credential(context.request().headers()));
     // No namespace has a space in its name.
     return caller == null || (anonymousRoute && caller.equals(Caller.ANYBODY))
-        ? RequestMemory.ANONYMOUS
+        ? RequestMemory.ANONYMOUS + context.remoteAddress().getAddress().getHostAddress()
         : "caller " + caller.name();
   }
 

@@ -20,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.aggregator.server.AggregatorServices;
@@ -96,7 +97,8 @@ final class MemoryCluster implements AutoCloseable {
             snapshots,
             ShardClock.trusting(InstantSource.system()),
             metrics));
-    AggregatorServices aggregator = AggregatorServices.start(aggregatorConfig());
+    AggregatorServices aggregator =
+        AggregatorServices.start(aggregatorConfig(), AdmissionControl.ofProcess());
     parts.push(aggregator);
     Server grpc = overGrpc(aggregator).start();
     parts.push(grpc::shutdownNow);
