@@ -76,7 +76,7 @@ public final class StandaloneCluster implements AutoCloseable {
       cluster.startAll();
       return cluster;
     } catch (IOException | RuntimeException e) {
-      cluster.close();
+      cluster.servers.closeQuietly();
       throw e;
     }
   }
@@ -221,8 +221,12 @@ public final class StandaloneCluster implements AutoCloseable {
     return settings.address().local(settings.port());
   }
 
+  /** Lets the calls in flight finish, unless the storage has failed. */
   @Override
   public void close() {
+    if (!failure().isDone()) {
+      servers.aggregator().drain();
+    }
     servers.closeQuietly();
   }
 }
