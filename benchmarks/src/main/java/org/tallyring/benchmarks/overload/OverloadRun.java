@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import org.tallyring.benchmarks.overload.StubCalls.Load;
 import org.tallyring.benchmarks.overload.StubCalls.Outcome;
@@ -196,8 +197,9 @@ public final class OverloadRun implements Callable<Integer> {
         calls.start(load, deadline, outcome -> step.ended(second, outcome));
       }
       for (; step.othersSent < now * OTHER_PER_SECOND; step.othersSent++) {
-        other.start(Load.MIXED, deadline, step.others::add);
+        other.start(Load.MIXED, deadline, step::otherEnded);
       }
+      // The pause between two bursts.
       Thread.sleep(5);
     }
     return step;
@@ -212,6 +214,7 @@ public final class OverloadRun implements Callable<Integer> {
     final Multiset<Integer> useful = ConcurrentHashMultiset.create();
     final Multiset<Outcome> outcomes = ConcurrentHashMultiset.create();
     final Multiset<Outcome> others = ConcurrentHashMultiset.create();
+    final Semaphore ends = new Semaphore(0);
     int othersSent;
 
     Step(int seconds) {
@@ -228,12 +231,16 @@ public final class OverloadRun implements Callable<Integer> {
         useful.add((int) now());
       }
       outcomes.add(outcome);
+      ends.release();
+    }
+
+    void otherEnded(Outcome outcome) {
+      others.add(outcome);
+      ends.release();
     }
 
     void awaitEnd() throws InterruptedException {
-      while (outcomes.size() < sent.size() || others.size() < othersSent) {
-        Thread.sleep(50);
-      }
+      ends.acquire(sent.size() + othersSent);
     }
 
     /** The useful calls per second in the worst interval, wherever it starts. */
