@@ -72,7 +72,9 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
     if (Errors.toProto(root).getCode() == Status.Code.INTERNAL.value()) {
       logger.error("A request failed: {}", context, cause);
     }
-    if (context.config().service().as(GrpcService.class) != null) {
+    // A foreign origin gets HTTP 403 on every route.
+    if (context.config().service().as(GrpcService.class) != null
+        && Errors.toProto(root).getCode() != Status.Code.PERMISSION_DENIED.value()) {
       String type = context.request().headers().get(HttpHeaderNames.CONTENT_TYPE, "");
       return HttpResponse.of(GrpcErrors.trailersOnly(type, root));
     }
