@@ -153,10 +153,7 @@ public final class AggregatorServer implements AutoCloseable {
                         pipeline,
                         security.certificates() != null,
                         newConnections.reachedLoop(pipeline.channel()),
-                        http2 -> {
-                          shutdown.track(http2);
-                          CallFloods.install(http2, control::isShedding, services.entrance());
-                        }))
+                        shutdown::track))
             .service(
                 GrpcService.builder()
                     .addServices(services.grpcServices())

@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.CommonPools;
 import io.grpc.Context;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
@@ -34,7 +31,6 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.RecordRequest;
@@ -190,35 +186,6 @@ final class OverloadTest {
 
     assertThat(running.get("/v1/namespaces/default/metrics/clicks/top-k?window=all").statusCode())
         .isEqualTo(200);
-  }
-
-  @Test
-  void aFloodedConnectionRejectsCallsByTheirHeadersAndStaysUsable() {
-    await()
-        .pollInSameThread()
-        .until(
-            () -> {
-              // The calls pile up in the socket while the event loops are busy.
-              Semaphore sent = new Semaphore(0);
-              CommonPools.workerGroup().forEach(loop -> loop.execute(sent::acquireUninterruptibly));
-              try {
-                sendFlood(2 * CallFloods.FLOOD_CALLS);
-              } finally {
-                sent.release(Iterables.size(CommonPools.workerGroup()));
-              }
-              return running.admission.problem().orElse("").contains("(other)");
-            });
-    await().until(() -> flood.values().stream().allMatch(ListenableFuture::isDone));
-
-    assertThat(shedCalls()).isNotEmpty().doesNotContainAnyElementsOf(received.keySet());
-    assertThat(flood.keySet())
-        .map(key -> Errors.reasonOf(failure(key)))
-        .isSubsetOf(ErrorReason.ERROR_REASON_OVERLOADED, ErrorReason.ERROR_REASON_DEADLINE);
-    RecordRequest.Builder last = RecordRequest.newBuilder().setNamespace("other");
-    last.addIncrementsBuilder().setKey(ByteString.copyFromUtf8("last"));
-    assertThat(
-            CounterServiceGrpc.newBlockingStub(running.channel).record(last.build()).getApplied())
-        .isEqualTo(1);
   }
 
   @Test
