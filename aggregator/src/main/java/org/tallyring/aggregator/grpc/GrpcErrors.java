@@ -1,11 +1,11 @@
 package org.tallyring.aggregator.grpc;
 
+import com.google.common.net.UrlEscapers;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestContext;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.grpc.GrpcExceptionHandlerFunction;
-import com.linecorp.armeria.common.grpc.protocol.StatusMessageEscaper;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -71,7 +71,7 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     return ResponseHeaders.builder(HttpStatus.OK)
         .set(HttpHeaderNames.CONTENT_TYPE, contentType)
         .setInt("grpc-status", status.getCode())
-        .set("grpc-message", StatusMessageEscaper.escape(status.getMessage()))
+        .set("grpc-message", UrlEscapers.urlFragmentEscaper().escape(status.getMessage()))
         .set(DETAILS.name(), Base64.getEncoder().encodeToString(status.toByteArray()))
         .endOfStream(true)
         .build();
