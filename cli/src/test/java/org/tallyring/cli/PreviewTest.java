@@ -68,19 +68,20 @@ final class PreviewTest {
         .containsExactly("a", "b");
   }
 
-  @Test
-  void reportsTheEncodingOfAByteOrderMark() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"UTF-16LE, encoding UTF-16LE", "windows-1252, encoding windows-1252"})
+  void detectsAndReportsTheEncoding(String encoding, String note) throws IOException {
     Path file =
         Files.write(
             directory.resolve("f"),
-            "\uFEFFgröße,Menge\nCafé,3\nXL,2\n".getBytes(Charset.forName("UTF-16LE")));
+            "größe,Menge\nCafé,3\nXL,2\n".getBytes(Charset.forName(encoding)));
 
     Shell.Outcome outcome = preview(file, "--key größe");
 
     assertThat(outcome.outLines())
         .extracting(line -> line.split("\t", 2)[0])
         .containsExactly("Café", "XL");
-    assertThat(outcome.err()).contains("f: encoding UTF-16LE\n");
+    assertThat(outcome.err()).contains("f: " + note + "\n");
   }
 
   @ParameterizedTest

@@ -204,10 +204,6 @@ final class ReplayOptions {
       }
     }
     given.keySet().removeAll(NOT_IN_FINGERPRINT);
-    if (UTF_8.equals(encoding.charset())) {
-      // A file that has grown by an invalid line needs this option to resume its import.
-      given.remove("--encoding");
-    }
     return Integer.toUnsignedLong(Hashing.sha256().hashString(given.toString(), UTF_8).asInt());
   }
 

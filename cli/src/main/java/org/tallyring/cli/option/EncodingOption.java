@@ -14,8 +14,8 @@ public final class EncodingOption {
       names = "--encoding",
       paramLabel = "NAME",
       description =
-          "The character encoding, for example windows-1252. Default: that of the"
-              + " byte order mark, or UTF-8.")
+          "The character encoding, for example windows-1251. Default: detected among"
+              + " UTF-8, UTF-16 and windows-1252.")
   private @Nullable String encoding;
 
   /**

@@ -256,11 +256,32 @@ final class FileFormatDetector {
     if (charset != null) {
       return charset;
     }
-    charset = TextEncoding.of(file, content.head());
+    charset = TextEncoding.of(content.head(), content.isWhole());
+    if (charset == null) {
+      throw unknownEncoding(file, content.head());
+    }
     if (!charset.equals(StandardCharsets.UTF_8)) {
       findings.add("encoding " + charset.name());
     }
     return charset;
+  }
+
+  /** The error for a file whose encoding cannot be detected. */
+  static ConnectorException unknownEncoding(String file, byte[] head) {
+    // Zero bytes occur in text only with UTF-16 or UTF-32, and otherwise indicate binary data.
+    boolean zeros = new String(head, StandardCharsets.ISO_8859_1).indexOf('\0') >= 0;
+    return ConnectorException.invalid(
+        "--encoding",
+        "not given",
+        zeros
+            ? "a text file, but "
+                + file
+                + " looks like binary data; if it is text, give its encoding,"
+                + " for example UTF-16LE"
+            : "the encoding of "
+                + file
+                + ", which is neither UTF-8 nor windows-1252, for example windows-1251, GBK"
+                + " or Shift_JIS; or save it as UTF-8");
   }
 
   /** The non-blank lines of the head. */

@@ -21,7 +21,7 @@ public final class KeyFile {
    * Reads all keys, skipping empty lines.
    *
    * @param exact whether to keep keys verbatim, including surrounding whitespace
-   * @param given the encoding; null for that of the byte order mark, or UTF-8
+   * @param given the encoding; null to detect it
    * @param rejections receives the lines that are not valid keys
    * @throws IOException if the file cannot be read to its end
    */
@@ -69,6 +69,10 @@ public final class KeyFile {
     if (content.workbook() != null) {
       throw new IOException("it is an Excel workbook; save the column of keys as text");
     }
-    return given == null ? TextEncoding.of(file.name(), content.head()) : given;
+    Charset charset = given == null ? TextEncoding.of(content.head(), content.isWhole()) : given;
+    if (charset == null) {
+      throw FileFormatDetector.unknownEncoding(file.name(), content.head());
+    }
+    return charset;
   }
 }

@@ -23,9 +23,9 @@ final class KeyFileTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE"})
-  void followsTheByteOrderMarkAndTrimsKeys(String encoding) throws IOException {
-    assertThat(read("\uFEFFCafé\r\n\r\n  \r\n lamp \r\n", encoding, false, null))
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "windows-1252"})
+  void detectsCommonEncodingsAndTrimsKeys(String encoding) throws IOException {
+    assertThat(read("Café\r\n\r\n  \r\n lamp \r\n", encoding, false, null))
         .containsExactly("Café", "lamp");
   }
 
@@ -35,7 +35,7 @@ final class KeyFileTest {
   }
 
   @Test
-  void requiresTheEncodingOptionIfTheFileIsNotUtf8() throws IOException {
+  void requiresTheEncodingOptionIfDetectionFails() throws IOException {
     assertThatThrownBy(() -> read("стул\n", "windows-1251", false, null))
         .isInstanceOf(ConnectorException.class)
         .hasMessageStartingWith("--encoding: not given");
@@ -44,13 +44,13 @@ final class KeyFileTest {
   }
 
   @Test
-  void rejectsAnImage() {
+  void reportsAnImageAsBinaryData() {
     String image =
         "\u0089PNG\r\n\u001A\n\0\0\0\rIHDR\0\0\u0001\u0081\0\0\0\u008D\b\u0006\0\0\0\u009D";
 
     assertThatThrownBy(() -> read(image, "ISO-8859-1", false, null))
         .isInstanceOf(ConnectorException.class)
-        .hasMessageContaining("is not UTF-8 text");
+        .hasMessageContaining("looks like binary data");
   }
 
   private List<String> read(String text, String encoding, boolean exact, @Nullable Charset given)

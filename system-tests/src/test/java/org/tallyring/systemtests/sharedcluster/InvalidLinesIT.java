@@ -68,8 +68,6 @@ final class InvalidLinesIT {
             .replay(
                 file,
                 "bad-csv",
-                "--encoding",
-                "UTF-8",
                 "--format",
                 "csv",
                 "--key",

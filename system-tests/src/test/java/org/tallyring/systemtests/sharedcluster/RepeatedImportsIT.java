@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -114,21 +113,6 @@ final class RepeatedImportsIT {
 
     assertThat(shop.run(replay + " --undo --start " + time(150)).lastLine()).isEqualTo("undone 50");
     assertTotal(150);
-  }
-
-  @Test
-  void aFileThatGrowsByAnInvalidLineResumesOnceItsEncodingIsGiven() throws IOException {
-    Path file = write("a.csv", csv(0, 100));
-    String replay = "replay " + file + " --key k --time t";
-    shop.run(replay);
-    Files.writeString(file, csv(0, 200) + "Café," + time(200) + "\n", StandardCharsets.ISO_8859_1);
-
-    assertThat(shop.attempt(replay).stderr()).contains("--encoding: not given");
-    assertTotal(100);
-    assertThat(shop.attempt(replay + " --encoding UTF-8").lastLine())
-        .startsWith("recorded 100,")
-        .contains("rejected 1");
-    assertTotal(200);
   }
 
   @Test

@@ -1,68 +1,59 @@
 package org.tallyring.files.content;
 
-import static org.apache.commons.io.ByteOrderMark.UTF_16BE;
-import static org.apache.commons.io.ByteOrderMark.UTF_16LE;
-import static org.apache.commons.io.ByteOrderMark.UTF_32BE;
-import static org.apache.commons.io.ByteOrderMark.UTF_32LE;
-import static org.apache.commons.io.ByteOrderMark.UTF_8;
-
+import com.google.common.base.Utf8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
-import java.util.regex.Pattern;
-import org.apache.commons.io.input.BOMInputStream;
 import org.apache.commons.io.input.ReaderInputStream;
-import org.tallyring.connection.ConnectorException;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the encoding that a file declares, and transcodes it. Other encodings are never guessed:
- * keys are too short for statistical detectors, and a wrong guess would count garbled keys.
- */
+/** Detects the character encoding of a file. */
 public final class TextEncoding {
 
-  /** ASCII in UTF-16 or UTF-32 is also well-formed UTF-8, with NULs between the characters. */
-  private static final Pattern WIDE_LINE_ENDING = Pattern.compile("[\\r\\n]\\x00");
+  /** The encoding that Windows programs in Western locales use for "CSV" or "ANSI". */
+  private static final Charset WESTERN = Charset.forName("windows-1252");
+
+  private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
+
+  /** In UTF-16, every second byte of digits, separators and Latin letters is 0. */
+  private static final int MIN_PERCENT_OF_ZEROS = 5;
+
+  /** A file is still read as UTF-8 if at most one in this many lines is invalid. */
+  private static final int MIN_LINES_PER_INVALID_LINE = 10;
 
   private TextEncoding() {}
 
   /**
-   * Returns the encoding of the byte order mark, or UTF-8 if there is none.
+   * Detects the encoding from the head of a file. Returns null if it is ambiguous.
    *
-   * @param head the first bytes of the file, which may end inside a character
-   * @throws ConnectorException if the head has no mark and is not UTF-8
+   * @param whole whether the head is the entire file
    */
-  public static Charset of(String file, byte[] head) throws IOException {
-    String declared =
-        BOMInputStream.builder()
-            .setByteArray(head)
-            .setByteOrderMarks(UTF_8, UTF_16LE, UTF_16BE, UTF_32LE, UTF_32BE)
-            .get()
-            .getBOMCharsetName();
+  public static @Nullable Charset of(byte[] head, boolean whole) {
+    Charset declared = fromByteOrderMark(head);
     if (declared != null) {
-      return Charset.forName(declared);
+      return declared;
     }
-    CharBuffer text = CharBuffer.allocate(head.length);
-    boolean malformed =
-        StandardCharsets.UTF_8
-            .newDecoder()
-            .decode(ByteBuffer.wrap(head), text, /* endOfInput= */ false)
-            .isError();
-    if (malformed || WIDE_LINE_ENDING.matcher(text.flip()).find()) {
-      throw ConnectorException.invalid(
-          "--encoding",
-          "not given",
-          "the encoding of "
-              + file
-              + ", which is not UTF-8 text: for example windows-1252 for a CSV file from Excel in"
-              + " Western Europe or the Americas, windows-1251, GBK or UTF-16LE; or UTF-8 to"
-              + " reject only the invalid lines");
+    Charset wide = wide(head);
+    if (wide != null) {
+      return wide;
     }
-    return StandardCharsets.UTF_8;
+    int end = whole ? head.length : lengthWithoutPartialCharacter(head);
+    if (isUtf8(head, 0, end)) {
+      return StandardCharsets.UTF_8;
+    }
+    HighBytes high = new HighBytes(head, end);
+    if (high.isMostlyUtf8()) {
+      return StandardCharsets.UTF_8;
+    }
+    if (high.isWestern()) {
+      return WESTERN;
+    }
+    return high.invalidLines() * MIN_LINES_PER_INVALID_LINE <= high.lines()
+        ? StandardCharsets.UTF_8
+        : null;
   }
 
   /**
@@ -86,5 +77,61 @@ public final class TextEncoding {
   /** Whether the encoding is UTF-16 or UTF-32, where a line ending has several bytes. */
   public static boolean isWide(Charset charset) {
     return charset.name().startsWith("UTF-16") || charset.name().startsWith("UTF-32");
+  }
+
+  private static @Nullable Charset fromByteOrderMark(byte[] head) {
+    if (startsWith(head, 0xEF, 0xBB, 0xBF)) {
+      return StandardCharsets.UTF_8;
+    }
+    if (startsWith(head, 0xFF, 0xFE, 0, 0)) {
+      return UTF_32LE;
+    }
+    if (startsWith(head, 0xFF, 0xFE)) {
+      return StandardCharsets.UTF_16LE;
+    }
+    return startsWith(head, 0xFE, 0xFF) ? StandardCharsets.UTF_16BE : null;
+  }
+
+  private static boolean startsWith(byte[] head, int... bytes) {
+    if (head.length < bytes.length) {
+      return false;
+    }
+    for (int i = 0; i < bytes.length; i++) {
+      if (head[i] != (byte) bytes[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static @Nullable Charset wide(byte[] head) {
+    int[] zeros = new int[2];
+    for (int i = 0; i < head.length; i++) {
+      if (head[i] == 0) {
+        zeros[i % 2]++;
+      }
+    }
+    int maxZeros = Math.max(zeros[0], zeros[1]);
+    if (Math.min(zeros[0], zeros[1]) > 0
+        || maxZeros * 100L < (long) MIN_PERCENT_OF_ZEROS * head.length
+        || maxZeros < 2) {
+      return null;
+    }
+    return zeros[1] > 0 ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_16BE;
+  }
+
+  /**
+   * The length of the head without a trailing multi-byte UTF-8 character, which may be truncated.
+   */
+  private static int lengthWithoutPartialCharacter(byte[] head) {
+    int start = head.length - 1;
+    while (start > 0 && start > head.length - 4 && (head[start] & 0xC0) == 0x80) {
+      start--;
+    }
+    return start >= 0 && head[start] < 0 ? start : head.length;
+  }
+
+  static boolean isUtf8(byte[] bytes, int start, int end) {
+    return Utf8.isWellFormed(bytes, start, end - start);
   }
 }

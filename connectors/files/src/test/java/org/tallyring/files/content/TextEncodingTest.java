@@ -1,7 +1,6 @@
 package org.tallyring.files.content;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -10,50 +9,53 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class TextEncodingTest {
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
-  void aByteOrderMarkDeterminesTheEncoding(Charset written) throws IOException {
-    assertThat(TextEncoding.of("f", "\uFEFFстул,3\n".getBytes(written))).isEqualTo(written);
-  }
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "UTF-8        | UTF-8        | Stuhl,3",
+        "UTF-8        | UTF-8        | Bürostuhl,3",
+        "UTF-16LE     | UTF-16LE     | Bürostuhl,3",
+        "UTF-16BE     | UTF-16BE     | \uFEFFстул,3",
+        "UTF-16LE     | UTF-16LE     | стул для офиса; 3 штуки",
+        "windows-1252 | windows-1252 | Bürostuhl,3 Café-Tisch Größe",
+        "windows-1252 | windows-1252 | À la carte, 5 €, l’été «Noël» pää",
+        "windows-1251 |              | стул,3",
+        "GBK          |              | 办公椅,3",
+        "Shift_JIS    |              | オフィスチェア,3",
+        "x-MacRoman   |              | Bürostuhl,3 Café-Tisch",
+        "IBM850       |              | Bürostuhl,3",
+      })
+  void detectsAnEncodingUnlessItIsAmbiguous(String written, Charset found, String text) {
+    byte[] bytes = text.strip().getBytes(Charset.forName(written));
 
-  @ParameterizedTest
-  @CsvSource({
-    "windows-1252, Bürostuhl",
-    "windows-1250, stůl",
-    "windows-1254, dağ",
-    "windows-1251, стул",
-    "GBK,          办公椅",
-    "x-MacRoman,   Café-Tisch",
-    "UTF-16LE,     lamp",
-    "UTF-16BE,     lamp",
-    "UTF-32BE,     lamp",
-  })
-  void neverGuessesAnotherEncoding(Charset written, String key) {
-    byte[] bytes = ("product,n\n" + "desk,1\n".repeat(20) + key + ",3\n").getBytes(written);
-
-    assertThatThrownBy(() -> TextEncoding.of("f", bytes))
-        .hasMessageStartingWith("--encoding: not given (expected: the encoding of f,");
+    assertThat(TextEncoding.of(bytes, true)).isEqualTo(found);
   }
 
   @Test
-  void readsUtf8ThatEndsInsideACharacter() throws IOException {
-    byte[] bytes = "größe\n😀".getBytes(StandardCharsets.UTF_8);
-
-    for (int length = 0; length <= bytes.length; length++) {
-      assertThat(TextEncoding.of("f", java.util.Arrays.copyOf(bytes, length)))
-          .isEqualTo(StandardCharsets.UTF_8);
-    }
+  void aByteOrderMarkDeterminesTheEncoding() {
+    assertThat(TextEncoding.of(new byte[] {(byte) 0xFF, (byte) 0xFE, 'a', 0}, true))
+        .isEqualTo(StandardCharsets.UTF_16LE);
+    assertThat(TextEncoding.of(new byte[] {(byte) 0xFE, (byte) 0xFF, 0, 'a'}, true))
+        .isEqualTo(StandardCharsets.UTF_16BE);
   }
 
-  /** A writer without O_APPEND leaves a hole at the start of a truncated log. */
   @Test
-  void readsUtf8ThatStartsWithNuls() throws IOException {
-    assertThat(TextEncoding.of("f", "\0\0\0a\nb\n".getBytes(StandardCharsets.UTF_8)))
-        .isEqualTo(StandardCharsets.UTF_8);
+  void toleratesATruncatedCharacterAtTheEndOfTheHead() {
+    byte[] whole = "größe".repeat(3).getBytes(StandardCharsets.UTF_8);
+    byte[] cut = java.util.Arrays.copyOf(whole, 3);
+
+    assertThat(TextEncoding.of(cut, false)).isEqualTo(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void detectsUtf8DespiteOneInvalidLine() {
+    byte[] bytes = ("k,1\n".repeat(20) + "\u00C3(,1\n").getBytes(StandardCharsets.ISO_8859_1);
+
+    assertThat(TextEncoding.of(bytes, true)).isEqualTo(StandardCharsets.UTF_8);
   }
 
   @Test
