@@ -85,7 +85,8 @@ final class SeriesPlanner {
     // Rejects an empty time, and one with too many points.
     SeriesPeriod.of(level, width, requested.startMillis(), requested.endMillis());
     long keptFrom = time.kept().from(level);
-    boolean startsLater = keptFrom > requested.startMillis();
+    boolean startsLater =
+        keptFrom > requested.startMillis() && !isRetainedFrom(requested.startMillis());
     long start = startsLater ? step(keptFrom - 1).endMillis() : requested.startMillis();
     if (start >= requested.endMillis()) {
       String name =
@@ -117,6 +118,13 @@ final class SeriesPlanner {
                 .formatted(
                     time.calendar().text(covered.startMillis()),
                     time.calendar().text(covered.endMillis())));
+  }
+
+  /** A sliding window retains the end of a step whose beginning has left its horizon. */
+  private boolean isRetainedFrom(long startMillis) {
+    long stepEnd = step(startMillis).endMillis();
+    return stepEnd >= time.kept().from(level)
+        && time.kept().keeps(buckets(time.width().start(WindowLevel.MINUTE, startMillis), stepEnd));
   }
 
   /** The whole steps that overlap a time. */

@@ -99,6 +99,19 @@ final class TimePlannerTest {
   }
 
   @Test
+  void aSlidingWindowKeepsTheClippedStepWithinItsHorizon() {
+    KeptBuckets kept =
+        KeptBuckets.EVERYTHING
+            .butOf(WindowLevel.MINUTE, at("03-13T11:30"))
+            .butOf(WindowLevel.HOUR, at("03-13T12:00"));
+
+    TimedScan series = plan("step=hour&last=45m", Fixtures.NOW, kept);
+
+    assertThat(series.starts()).containsExactly(at("03-13T11:45"), at("03-13T12:00"));
+    assertThat(series.notes()).isEmpty();
+  }
+
+  @Test
   void aSeriesReportsThatExpiredBucketsWidenIt() {
     TimedScan series =
         plan(
