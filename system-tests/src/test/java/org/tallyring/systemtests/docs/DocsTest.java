@@ -170,6 +170,10 @@ final class DocsTest {
     List<String> unknown = new ArrayList<>();
     pages.forEach(
         (page, text) -> {
+          // The changelog also names the classes that a release deleted.
+          if (page.toString().endsWith("changelog.md")) {
+            return;
+          }
           for (MatchResult name : matches(CLASS, text)) {
             if (!EXTERNAL_CLASSES.contains(name.group(2)) && !exists(name)) {
               unknown.add(page + ": " + name.group());
