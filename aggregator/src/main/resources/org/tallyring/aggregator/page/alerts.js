@@ -99,7 +99,8 @@ class Editor extends Component {
   }
 
   #edit(item) {
-    this.setState({ values: this.props.kind.valuesOf(item), isEditing: true }, () => this.base.querySelector("form").elements[1].focus());
+    const values = this.props.kind.valuesOf(item);
+    this.setState({ values, original: JSON.stringify(values), isEditing: true }, () => this.base.querySelector("form").elements[1].focus());
   }
 
   #reset() {
@@ -109,7 +110,7 @@ class Editor extends Component {
   async #save(event) {
     event.preventDefault();
     const { kind, namespace, report } = this.props;
-    const { isEditing } = this.state;
+    const { isEditing, original } = this.state;
     const { name, ...values } = Object.fromEntries(this.#fields.map((field) => [field.name, field.value]));
     this.setState({ isSaving: true });
     try {
@@ -117,6 +118,10 @@ class Editor extends Component {
       const existing = (await fetchList(namespace, kind.collection))[kind.plural].find((item) => item.name === name);
       if (existing && !isEditing) {
         throw new Error(`The ${kind.noun} ${name} already exists. Choose another name, or select Edit in its row.`);
+      }
+      if (isEditing && (!existing || JSON.stringify(kind.valuesOf(existing)) !== original)) {
+        this.#reset();
+        throw new Error(`The ${kind.noun} ${name} was ${existing ? "changed" : "removed"} while you edited it, so nothing was saved.`);
       }
       const { secret } = await this.#send("PUT", [name], kind.bodyOf(values, existing));
       this.#reset();
@@ -239,7 +244,8 @@ class AlertsPage extends Component {
       namespace && element("div", { key: namespace.name, class: "columns" },
         element("div", {}, incidentCard(open, namespace), editor(RULES, rules), canChange && editor(WEBHOOKS, webhooks)),
         recentAlerts({ alerts: this.#alerts, namespace }, SHOWN_FIRINGS)),
-      element("p", { id: "outcome", role: "status", class: outcome?.style }, outcome?.text));
+      element("p", { id: "outcome", role: "status", class: outcome?.style }, outcome?.text,
+        outcome && element("button", { class: "quiet dismiss", "aria-label": "Dismiss", onClick: () => this.setState({ outcome: undefined }) })));
   }
 }
 

@@ -150,6 +150,16 @@ final class DrillDownIT {
   }
 
   @Test
+  void aRowOpensOnTheRankOfItsScore() {
+    tab.open(site.url(SHOP + "&score=revenue/views"));
+    String score = tab.find(ROWS + " .sorted").first().textContent();
+
+    tab.find(ROWS + " a").first().click();
+
+    tab.assertRows("#rank [aria-current]", "td.number", List.of("1|" + score));
+  }
+
+  @Test
   void aTrendingKeyOpensOnTheCurrentHour() {
     Waits.awaitStableHour(ZoneOffset.UTC, Waits.TIMEOUT);
     site.define("{\"name\": \"ui-trending\", \"metrics\": [\"clicks\"]}");
@@ -183,15 +193,19 @@ final class DrillDownIT {
   }
 
   @Test
-  void anEmptyMetricIsNoStepOfTheFunnel() {
+  void aMetricWithoutCountsInThePeriodIsNoStepOfTheFunnel() {
     site.define("{\"name\": \"ui-funnel\", \"metrics\": [\"clicks\", \"visit\", \"buy\"]}");
     site.record(
         "ui-funnel",
         List.of(
-            event("visit", "ada", 1, 3), event("visit", "bob", 1, 3), event("buy", "ada", 1, 2)));
-    List.of("visit", "buy").forEach(metric -> site.api().awaitFreshRankings("ui-funnel", metric));
+            event("clicks", "ada", 1, 200),
+            event("visit", "ada", 1, 3),
+            event("visit", "bob", 1, 3),
+            event("buy", "ada", 1, 2)));
+    List.of("clicks", "visit", "buy")
+        .forEach(metric -> site.api().awaitFreshRankings("ui-funnel", metric));
 
-    tab.open(site.url("/users?namespace=ui-funnel"));
+    tab.open(site.url("/users?namespace=ui-funnel&days=28"));
 
     tab.assertRows(".funnel li", ".name, strong", List.of("visit|2", "buy|1"));
   }
@@ -206,5 +220,10 @@ final class DrillDownIT {
         .matches(right -> right.doubleValue() <= 390);
     tab.find("#series summary").click();
     assertThat(tab.find("#series .scroll")).hasCSS("overflow-x", "auto");
+
+    tab.open(site.url(SHOP + "&last=24h"));
+    tab.find("#series summary").click();
+    assertThat((Number) tab.find("#points").evaluate("rows => rows.getBoundingClientRect().right"))
+        .matches(right -> right.doubleValue() <= 390);
   }
 }

@@ -150,6 +150,22 @@ final class PageStateIT {
   }
 
   @Test
+  void savingOverAnotherAdminsChangeIsRejected() {
+    define("ui-conflict");
+    put("ui-conflict/thresholds/busy", RULE);
+    tab.open(site.url("/alerts?namespace=ui-conflict"));
+    tab.field("Edit busy").click();
+    put("ui-conflict/thresholds/busy", "{\"window\": \"day\", \"limit\": 60}");
+
+    tab.button("Save rule").click();
+
+    assertThat(tab.find("#outcome")).containsText("was changed while you edited it");
+    assertThat(get("ui-conflict/thresholds").at("/rules/0/limit").asInt()).isEqualTo(60);
+    tab.field("Dismiss").click();
+    assertThat(tab.find("#outcome")).isEmpty();
+  }
+
+  @Test
   void goingBackToADeletedNamespaceShowsNothingOfTheOther() {
     define("ui-gone");
     define("ui-stays");
@@ -229,6 +245,11 @@ final class PageStateIT {
       tab.awaitLoaded();
     }
     assertThat(from).hasValue("2024-02-25");
+    tab.page().goBack();
+    assertThat(from).hasValue("2024-03-04");
+    tab.page().goForward();
+    assertThat(from).hasValue("2024-02-25");
+    tab.awaitLoaded();
 
     // The page's own reload must not reset a date that is invalid for now.
     List<Route> held = hold("**/v1/session");

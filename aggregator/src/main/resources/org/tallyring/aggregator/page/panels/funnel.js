@@ -1,6 +1,6 @@
 // The users who reached each step of a funnel.
 
-import { probe } from "../api/query.js";
+import { ignoring } from "../api/http.js";
 import { count, fraction, percent } from "../format/numbers.js";
 import { h as element } from "../preact.js";
 import { link, navigate } from "../state/url-state.js";
@@ -14,11 +14,16 @@ const MAX_STEPS = 8;
 export const activityMetrics = ({ metrics }) =>
   metrics.filter(({ strategy, sampled }) => !sampled && !["distinct", "heavy_hitters", "sliding_window", "max", "min", "last"].includes(strategy)).map(({ name }) => name);
 
-/** Sets `view.steps`. By default they are the metrics with counts, because no user passes an empty step. */
+/** Sets `view.steps` and the default metric from the metrics with counts in the period, because no user passes an empty step. */
 export async function selectSteps(view) {
-  const { state, namespace, signal } = view;
-  const ifCounted = async (metric) => ((await probe(namespace.name, metric, signal)).items.length > 0 ? [metric] : []);
-  view.steps = state.steps ? state.steps.split(",") : (await Promise.all(activityMetrics(namespace).map(ifCounted))).flat().slice(0, MAX_STEPS);
+  const { state, namespace } = view;
+  const topKey = (metric) => view.query({ metric, where: [], by: "key", k: 1 }).catch(ignoring("WINDOW_NOT_RETAINED"));
+  const ifCounted = async (metric) => ((await topKey(metric))?.items.length > 0 ? [metric] : []);
+  const counted = (await Promise.all(activityMetrics(namespace).map(ifCounted))).flat();
+  view.steps = state.steps ? state.steps.split(",") : counted.slice(0, MAX_STEPS);
+  if (!state.metric) {
+    view.metric = namespace.metrics.find(({ name }) => name === counted[0]) ?? view.metric;
+  }
 }
 
 /** A select per step, and an empty one that adds a step. */

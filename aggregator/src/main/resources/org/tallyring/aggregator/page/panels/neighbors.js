@@ -10,7 +10,12 @@ const NEIGHBORS = 3;
 
 const orderOf = ({ state }) => ["asc", "desc"].find((order) => order === state.order);
 
-const load = async (view) => ({ response: await view.query({ key: "", rank_of: view.state.key, neighbors: NEIGHBORS, order: orderOf(view) }) });
+async function load(view) {
+  const { key, score } = view.state;
+  return { response: await view.query({ key: "", rank_of: key, neighbors: NEIGHBORS, score, order: orderOf(view) }) };
+}
+
+const valueOf = (item) => item.score ?? item.count;
 
 function render({ response }, view) {
   const isRanked = Number(response.rank) > 0;
@@ -18,17 +23,18 @@ function render({ response }, view) {
   return element("table", { "aria-labelledby": "rank-title" }, element("tbody", { id: "rank-rows" }, items.map((item) =>
     element("tr", { key: item.id, "data-key": item.id, "data-count": item.count, "aria-current": item === response ? "true" : undefined },
       element("td", { class: "number muted" }, count(item.rank)),
-      element("th", { scope: "row", class: "fill" }, bar(fraction(item.count, Math.max(items[0].count, items.at(-1).count)), keyLink(item.id, view))),
-      numberCell(count(item.count)))),
+      element("th", { scope: "row", class: "fill" }, bar(fraction(valueOf(item), Math.max(valueOf(items[0]), valueOf(items.at(-1)))), keyLink(item.id, view))),
+      numberCell(count(valueOf(item))))),
   !isRanked && placeholderRow(`This key has no ${view.metric.name} in this period.`, 3)));
 }
 
 export const neighbors = {
   section: { id: "rank", class: "card" },
   head: (view, { response } = {}) =>
-    element("h2", { id: "rank-title" }, Number(response?.rank) > 0 ? `Rank ${count(response.rank)} of ${count(response.total)}` : "Rank"),
+    element("h2", { id: "rank-title" }, Number(response?.rank) > 0 ? `Rank ${count(response.rank)} of ${count(response.total)}` : "Rank",
+      view.state.score && ` by ${view.state.score}`),
   load,
   render,
   isShown: (view) => holdsEveryKey(view.metric),
-  inputs: orderOf,
+  inputs: (view) => [orderOf(view), view.state.score],
 };

@@ -46,7 +46,7 @@ function row(item, { columns, sort, order, score }, { items, others, comparisons
   return element("tr", { key: item.id, "data-key": item.id, "data-count": item.count },
     element("td", { class: "number muted rank" }, count(item.rank)),
     element("th", { scope: "row", class: "fill" }, bar(fraction(value(item), Math.max(value(items[0]), value(items.at(-1)))),
-      keyLink(item.id, view, { metric: sort, order: !score && order }))),
+      keyLink(item.id, view, { metric: sort, order }))),
     points && element("td", { class: "optional" }, sparkline(points, item.id, metric)),
     score && element("td", { class: "number sorted" }, count(item.score)),
     columns.map((name) => (name === sort

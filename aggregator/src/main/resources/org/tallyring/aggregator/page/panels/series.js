@@ -3,7 +3,7 @@
 import { ignoring } from "../api/http.js";
 import { hasCount, hasHistory, holdsEveryKey, isApproximate, keepsValues } from "../api/namespaces.js";
 import { count } from "../format/numbers.js";
-import { formatStep, withEnds } from "../format/times.js";
+import { formatInterval, formatStep, withEnds } from "../format/times.js";
 import { h as element } from "../preact.js";
 import { defaultStep, lengthInDays, STEPS } from "../state/period.js";
 import { link, navigate } from "../state/url-state.js";
@@ -67,7 +67,9 @@ function render({ response, step }, view) {
   const isCompared = points.some((point) => point.compared_count !== undefined);
   const legend = element("p", { id: "legend" },
     element("span", { class: "swatch" }, metric.name),
-    isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`),
+    isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`,
+      // Steps are compared with whole steps earlier, which may not be the dates of the total's comparison.
+      response.compared && ` (${formatInterval(response.compared, zone)})`),
     points.some((point) => point.high) && element("span", { class: "swatch usual" }, "usual range"),
     points.some((point) => point.alerts.length > 0) && element("span", { class: "swatch alert" }, "alert"));
   // A note says that earlier steps have expired. That about filters without a match is meant for API users.

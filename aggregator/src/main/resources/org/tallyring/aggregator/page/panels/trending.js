@@ -20,7 +20,7 @@ const usual = ({ expected, change_percent: change }) =>
 function render({ trend }, view) {
   const items = trend.items.filter(({ score }) => Number(score) >= MIN_SCORE);
   return element("ol", { class: "feed" }, items.map((item) =>
-    element("li", { key: item.id }, keyLink(item.id, view, { order: "", period: { window: "hour" } }),
+    element("li", { key: item.id }, keyLink(item.id, view, { score: "", order: "", period: { window: "hour" } }),
       element("small", {}, `${count(item.count)} so far, ${usual(item)}`))),
   items.length === 0 && element("li", {}, placeholder("No key is above its usual rate.")),
   trend.note && view.state.where.length === 0 && element("li", { class: "hint" }, trend.note));

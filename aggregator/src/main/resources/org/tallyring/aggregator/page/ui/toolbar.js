@@ -11,7 +11,12 @@ import { follows, markEntered, select } from "./controls.js";
 const COMPARISONS = { period: "vs. previous period", week: "vs. previous week", year: "vs. previous year", none: "No comparison" };
 const CUSTOM = "Custom";
 
-const showPeriod = (parameters) => navigate(link({ ...NO_PERIOD, step: "", ...parameters }));
+/** Whether the current history entry was made by typing a date, which further keystrokes then replace. */
+let isTyping = false;
+
+const showPeriod = (parameters, replace) => navigate(link({ ...NO_PERIOD, step: "", ...parameters }), { replace });
+
+addEventListener("popstate", () => { isTyping = false; });
 
 function showPreset(selected) {
   const preset = PRESETS.find(({ name }) => name === selected);
@@ -30,7 +35,8 @@ function showDates({ currentTarget }) {
   inputs.forEach((input) => { input.ariaInvalid = String(!isValid && Boolean(from && to)); });
   if (isValid) {
     inputs.forEach((input) => markEntered(input, input.value));
-    showPeriod({ start: from, end: addDays(to, 1) });
+    showPeriod({ start: from, end: addDays(to, 1) }, isTyping);
+    isTyping = true;
   }
 }
 
@@ -57,7 +63,9 @@ export function periodControls(view, { compares = true } = {}) {
   const preset = presetOf(view.period)?.name;
   const comparisons = compares ? comparisonsOf(view.period) : [];
   const [from, to] = datesOf(view);
-  const date = (label, value) => element("input", { type: "date", "aria-label": label, max: "9999-12-30", ref: follows(value) });
+  const date = (label, value) => element("input", {
+    type: "date", "aria-label": label, max: "9999-12-30", ref: follows(value), onFocus: () => { isTyping = false; },
+  });
   return element("div", { id: "period", class: "controls" },
     select({ "aria-label": "Period" }, [...PRESETS.map(({ name }) => [name]), ...(preset ? [] : [[CUSTOM]])], preset ?? CUSTOM, showPreset),
     element("span", { class: "dates", onChange: showDates }, date("From", from), "–", date("To", to)),
