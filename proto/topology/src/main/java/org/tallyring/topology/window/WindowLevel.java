@@ -80,6 +80,14 @@ public enum WindowLevel {
     return this == ALL ? 0 : start(startMillis - 1);
   }
 
+  /**
+   * The start of the latest window that is final at {@code nowMillis}: the latest whose end lies at
+   * least {@code latenessMillis} back. 0 for {@link #ALL}, which is never final.
+   */
+  public long latestFinal(long nowMillis, long latenessMillis) {
+    return previous(start(nowMillis - latenessMillis));
+  }
+
   /** Whether the window that starts at {@code startMillis} is final at {@code nowMillis}. */
   public boolean isFinal(long startMillis, long nowMillis, long latenessMillis) {
     return this != ALL && end(startMillis) + latenessMillis <= nowMillis;

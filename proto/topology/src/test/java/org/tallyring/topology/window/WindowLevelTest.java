@@ -69,6 +69,7 @@ final class WindowLevelTest {
     assertThat(all.start(WindowLevel.MAX_TIME_MILLIS - 1)).isZero();
     assertThat(all.end(0)).isEqualTo(Long.MAX_VALUE);
     assertThat(all.previous(0)).isZero();
+    assertThat(all.latestFinal(WindowLevel.MAX_TIME_MILLIS, 60_000)).isZero();
     assertThat(all.isFinal(0, WindowLevel.MAX_TIME_MILLIS, 0)).isFalse();
   }
 
@@ -77,11 +78,9 @@ final class WindowLevelTest {
     long start = Instant.parse("2026-05-01T10:00:00Z").toEpochMilli();
     long end = Instant.parse("2026-05-01T11:00:00Z").toEpochMilli();
     assertThat(WindowLevel.HOUR.isFinal(start, end + 59_999, 60_000)).isFalse();
-    assertThat(BucketWidth.MINUTE.latestFinal(WindowLevel.HOUR, end + 59_999, 60_000))
-        .isLessThan(start);
+    assertThat(WindowLevel.HOUR.latestFinal(end + 59_999, 60_000)).isLessThan(start);
     assertThat(WindowLevel.HOUR.isFinal(start, end + 60_000, 60_000)).isTrue();
-    assertThat(BucketWidth.MINUTE.latestFinal(WindowLevel.HOUR, end + 60_000, 60_000))
-        .isEqualTo(start);
+    assertThat(WindowLevel.HOUR.latestFinal(end + 60_000, 60_000)).isEqualTo(start);
   }
 
   @Property
@@ -118,7 +117,7 @@ final class WindowLevelTest {
       @ForAll("tumblingLevels") WindowLevel level,
       @ForAll("times") long now,
       @ForAll @LongRange(max = 86_400_000L) long lateness) {
-    long latest = BucketWidth.MINUTE.latestFinal(level, now, lateness);
+    long latest = level.latestFinal(now, lateness);
     assertThat(level.isFinal(latest, now, lateness)).isTrue();
     assertThat(level.isFinal(level.end(latest), now, lateness)).isFalse();
   }
