@@ -41,6 +41,7 @@ final class QueueProbes {
   }
 
   /** Returns the longest wait of the earlier probes in milliseconds, and sends the next ones. */
+  @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The map is concurrent.
   long sample() {
     long now = millis.getAsLong();
     long longest = 0;

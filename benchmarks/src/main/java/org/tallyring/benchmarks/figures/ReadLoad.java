@@ -17,6 +17,7 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.load.keys.ZipfKeys;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.params.ZRangeParams;
 
 /**
  * Threads that each wait for one read of the all-time counts after another, during steady writes.
@@ -61,7 +62,7 @@ enum ReadLoad implements Load {
     return switch (this) {
       case COUNT -> redis.zscore(allTime, anyKey());
       case RANK -> redis.zrevrank(allTime, anyKey());
-      case TOP -> redis.zrevrangeWithScores(allTime, 0, TOP_K - 1);
+      case TOP -> redis.zrangeWithScores(allTime, new ZRangeParams(0, TOP_K - 1).rev());
     };
   }
 
