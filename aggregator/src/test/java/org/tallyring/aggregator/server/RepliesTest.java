@@ -80,7 +80,7 @@ final class RepliesTest {
   @CsvSource({
     CLICKS + "/top-k?k=50,        \"items\"",
     "/openapi.json,               \"paths\"",
-    "/,                           <title>",
+    "/page/alerts.js,             showPage",
   })
   void compressesResponsesOnlyIfTheClientAcceptsGzip(String target, String content)
       throws Exception {
