@@ -87,6 +87,8 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.RecordTaskSuccessRequest;
+import org.tallyring.proto.v1.RecordTaskSuccessResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
@@ -537,6 +539,14 @@ final class FakeCluster implements AutoCloseable {
   }
 
   private final class Admin extends AdminServiceGrpc.AdminServiceImplBase {
+
+    @Override
+    public void recordTaskSuccess(
+        RecordTaskSuccessRequest request, StreamObserver<RecordTaskSuccessResponse> observer) {
+      observer.onNext(RecordTaskSuccessResponse.getDefaultInstance());
+      observer.onCompleted();
+    }
+
     @Override
     public void createNamespace(
         CreateNamespaceRequest request, StreamObserver<CreateNamespaceResponse> observer) {

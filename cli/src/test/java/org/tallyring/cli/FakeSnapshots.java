@@ -34,6 +34,8 @@ import org.tallyring.proto.v1.ListNamespacesResponse;
 import org.tallyring.proto.v1.ListSnapshotsRequest;
 import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordTaskSuccessRequest;
+import org.tallyring.proto.v1.RecordTaskSuccessResponse;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
@@ -148,6 +150,13 @@ final class FakeSnapshots implements AutoCloseable {
   }
 
   private final class Admin extends AdminServiceGrpc.AdminServiceImplBase {
+
+    @Override
+    public void recordTaskSuccess(
+        RecordTaskSuccessRequest request, StreamObserver<RecordTaskSuccessResponse> observer) {
+      observer.onNext(RecordTaskSuccessResponse.getDefaultInstance());
+      observer.onCompleted();
+    }
 
     @Override
     public void createSnapshot(
