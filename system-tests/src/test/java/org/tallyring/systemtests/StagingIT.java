@@ -198,13 +198,9 @@ final class StagingIT {
     TallyProcess first = read(production, "split", "--group same");
     awaitTotal(production, "split", 40);
 
-    for (TallyProcess other :
-        List.of(
-            begin(copy, "split", "--group same --namespace split"),
-            begin(production, "split", "--group same --namespace split --metric views"))) {
-      assertThat(other.awaitExit(TIMEOUT)).isEqualTo(1);
-      assertThat(other.stderr()).contains("counts into split.clicks.", "Use another group");
-    }
+    // One at a time, because a reader names whichever other member of the group it finds first.
+    assertTurnedAway(begin(copy, "split", "--group same --namespace split"));
+    assertTurnedAway(begin(production, "split", "--group same --namespace split --metric views"));
     TallyProcess second = read(production, "split", "--group same");
     read(production, "apart", "--group same");
     send("split", "p0", 400);
@@ -212,6 +208,11 @@ final class StagingIT {
     awaitTotal(production, "split", 440);
     awaitTotal(production, "apart", 40);
     assertThat(List.of(first, second)).allMatch(TallyProcess::isAlive);
+  }
+
+  private static void assertTurnedAway(TallyProcess reader) {
+    assertThat(reader.awaitExit(TIMEOUT)).isEqualTo(1);
+    assertThat(reader.stderr()).contains("counts into split.clicks.", "Use another group");
   }
 
   @ParameterizedTest
