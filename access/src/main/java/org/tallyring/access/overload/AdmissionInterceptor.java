@@ -27,10 +27,6 @@ public final class AdmissionInterceptor implements ServerInterceptor {
   private final Supplier<Executor> executors;
   private final Predicate<Object> exempt;
 
-  public AdmissionInterceptor(Entrance entrance, Supplier<Executor> executors) {
-    this(entrance, executors, request -> false);
-  }
-
   /**
    * Creates the interceptor.
    *
@@ -88,8 +84,11 @@ public final class AdmissionInterceptor implements ServerInterceptor {
 
     @Override
     public synchronized void onHalfClose() {
-      CallClass kind = request == null ? null : CallClass.of(call.getMethodDescriptor(), request);
-      if (request == null || kind == null || ended || exempt.test(request)) {
+      CallClass kind =
+          request == null || exempt.test(request)
+              ? null
+              : CallClass.of(call.getMethodDescriptor(), request);
+      if (request == null || kind == null || ended) {
         start();
         return;
       }

@@ -220,7 +220,11 @@ public final class CollectedRankings {
 
   /** Whether a read is still valid: nothing has changed, and none of its parts has expired. */
   boolean isCurrent(OpenWindow read) {
-    return read.changes() == changes && read.validUntilNanos() - nanoClock.getAsLong() >= 0;
+    return read.changes() == changes && remainingNanos(read) >= 0;
+  }
+
+  long remainingNanos(OpenWindow read) {
+    return read.validUntilNanos() - nanoClock.getAsLong();
   }
 
   /** Returns the windows that appear in any publication. */

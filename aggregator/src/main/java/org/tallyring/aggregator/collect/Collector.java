@@ -85,6 +85,8 @@ public final class Collector implements AutoCloseable {
   /** When all shards were last due. Confined to the loop. */
   private long roundAtNanos;
 
+  private volatile long nextRoundAtNanos;
+
   private Cluster.@Nullable Watch watch;
   private volatile boolean closed;
 
@@ -114,14 +116,33 @@ public final class Collector implements AutoCloseable {
               // Each move changes the topology, so polling all shards would not scale.
               collect(shardId -> changed.contains(shardId) || !pollers.containsKey(shardId));
             });
+    nextRoundAtNanos = loop.nanoTime() + PERIOD.toNanos();
     loop.schedule(this::round, PERIOD);
   }
 
   private void round() {
     if (!closed) {
+      long nextNanos = loop.nanoTime() + PERIOD.toNanos();
       loop.schedule(this::round, PERIOD);
       collectDue();
+      // Only now, when this round's calls are in flight.
+      nextRoundAtNanos = nextNanos;
     }
+  }
+
+  /**
+   * Returns the time in which no response will change the collected rankings. It is 0 while a call
+   * is in flight, such as a long poll, and negative if a query must first {@link #catchUp}.
+   */
+  public long quietNanos() {
+    long nanos = Math.max(0, nextRoundAtNanos - loop.nanoTime());
+    for (ShardPoller poller : pollers.values()) {
+      if (!poller.caughtUp.isDone()) {
+        return -1;
+      }
+      nanos = poller.inFlight.get() ? 0 : nanos;
+    }
+    return nanos;
   }
 
   private void collectDue() {

@@ -123,6 +123,15 @@ public final class NamespaceCache implements AutoCloseable {
         });
   }
 
+  /** Counts as a lookup, and returns whether {@link #resolve} would return this object at once. */
+  @SuppressWarnings("ReferenceEquality") // Comparing the fields would cost more than the query.
+  public boolean isCurrent(NamespaceDefinition definition) {
+    String name = definition.getName();
+    used.add(name);
+    CompletableFuture<Void> reload = fresh.get(name);
+    return reload != null && reload.isDone() && definitions.get(name) == definition;
+  }
+
   /** Reads a definition from a shard, bypassing the cache, and caches it. */
   public CompletableFuture<NamespaceDefinition> reload(String name) {
     return calls

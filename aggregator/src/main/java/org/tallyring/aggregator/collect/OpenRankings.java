@@ -80,13 +80,27 @@ public final class OpenRankings {
 
   /** Returns the merged ranking of a window that was open when the ranges published it. */
   public Open read(WindowKey window) {
+    return queried(window).open;
+  }
+
+  /**
+   * Counts as another read, and returns the time until a part of an earlier one expires. It is
+   * negative if the window has changed since.
+   */
+  @SuppressWarnings("ReferenceEquality") // Each collection creates a new object.
+  public long remainingNanos(WindowKey window, Open earlier) {
+    Merged current = queried(window);
+    return current.open == earlier ? collected.remainingNanos(current.window) : -1;
+  }
+
+  private Merged queried(WindowKey window) {
     collected.demand().recordQuery(RankingKey.of(window));
     Merged current = current(window);
     long now = round.get();
     if (current.lastReadRound != now) {
       current.lastReadRound = now;
     }
-    return current.open;
+    return current;
   }
 
   /**

@@ -2,6 +2,7 @@ package org.tallyring.aggregator.grpc;
 
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
+import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.QueryRequest;
@@ -13,15 +14,18 @@ public final class QueryService extends QueryServiceGrpc.QueryServiceImplBase {
 
   private final Queries queries;
   private final QueryWatches watches;
+  private final CollectedResponses<Object, QueryResponse> collected;
 
-  public QueryService(Queries queries, QueryWatches watches) {
+  public QueryService(
+      Queries queries, QueryWatches watches, CollectedResponses<Object, QueryResponse> collected) {
+    this.collected = collected;
     this.queries = queries;
     this.watches = watches;
   }
 
   @Override
   public void query(QueryRequest request, StreamObserver<QueryResponse> call) {
-    UnaryReply.of(queries.run(request, UnaryReply.timeout(), Function.identity()), call);
+    UnaryReply.of(collected, request, () -> request, Function.identity(), call);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.criterion.FilterText;
@@ -37,15 +38,24 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
   private final Queries queries;
   private final QueryWatches watches;
   private final TopKResponses responses = new TopKResponses();
+  private final CollectedResponses<Object, GetTopKResponse> collected;
 
-  public TopKService(Queries queries, QueryWatches watches) {
+  public TopKService(
+      Queries queries,
+      QueryWatches watches,
+      CollectedResponses<Object, GetTopKResponse> collected) {
+    this.collected = collected;
     this.queries = queries;
     this.watches = watches;
   }
 
   @Override
   public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> call) {
-    reply(() -> top(request), responses::top, call);
+    try {
+      UnaryReply.of(collected, request, () -> top(request).build(), responses::top, call);
+    } catch (StatusRuntimeException invalid) {
+      call.onError(invalid);
+    }
   }
 
   @Override

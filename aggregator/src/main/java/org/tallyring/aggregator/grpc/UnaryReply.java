@@ -5,8 +5,14 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
 
 /** Completes a unary call from a future. */
 final class UnaryReply {
@@ -35,6 +41,25 @@ final class UnaryReply {
                     observer.onError(Errors.fromProto(Errors.toProto(failure)));
                   }
                 });
+  }
+
+  /**
+   * Responds with the response that was kept for a request, or else with the result of its query.
+   */
+  static <K, R> void of(
+      CollectedResponses<K, R> responses,
+      K request,
+      Supplier<QueryRequest> query,
+      Function<QueryResponse, R> conversion,
+      StreamObserver<R> observer) {
+    LongConsumer maxAge = MaxAge.header();
+    R kept = responses.find(request, maxAge);
+    if (kept == null) {
+      of(responses.run(request, query.get(), timeout(), maxAge, conversion), observer);
+    } else {
+      observer.onNext(kept);
+      observer.onCompleted();
+    }
   }
 
   /** Returns the timeout of the current call. Must run on the thread that handles the call. */

@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.tallyring.aggregator.collect.Coverage;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.merge.MergedTopK;
@@ -57,8 +59,12 @@ final class OpenWindowPlan {
         && DirectLookups.isPlain(plan.request().toBuilder().clearRankKeys().clearK().clearTies());
   }
 
-  /** The result of a query; empty if it needs a scan. */
-  Optional<QueryResponse> result(QueryPlan plan, TimedScan time) {
+  /**
+   * The result of a query; empty if it needs a scan.
+   *
+   * @param onResult gets the {@linkplain OpenRankings#remainingNanos remaining time} of its ranking
+   */
+  Optional<QueryResponse> result(QueryPlan plan, TimedScan time, Consumer<LongSupplier> onResult) {
     if (time.state() != Resolved.State.OPEN || !isPlain(plan)) {
       return Optional.empty();
     }
@@ -68,13 +74,10 @@ final class OpenWindowPlan {
     if (plan.metric().hasSlidingWindow() && level != WindowLevel.ALL) {
       return Optional.empty();
     }
-    OpenRankings.Open open =
-        rankings.read(
-            new WindowKey(
-                plan.namespace().getUid(),
-                plan.metric().getName(),
-                level,
-                interval.getStartMillis()));
+    WindowKey window =
+        new WindowKey(
+            plan.namespace().getUid(), plan.metric().getName(), level, interval.getStartMillis());
+    OpenRankings.Open open = rankings.read(window);
     if (!open.covered() || open.coverage().isEmpty()) {
       return Optional.empty();
     }
@@ -98,6 +101,7 @@ final class OpenWindowPlan {
     }
     QueryResponse.Builder response = ResultTree.header(plan, label(time, open)).setTotal(root);
     total.ifPresent(response::setTotalCount);
+    onResult.accept(() -> rankings.remainingNanos(window, open));
     return Optional.of(response.build());
   }
 

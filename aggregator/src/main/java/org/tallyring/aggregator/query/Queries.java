@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.query;
 
+import com.google.common.primitives.Longs;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -8,8 +9,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
@@ -34,6 +39,7 @@ import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.result.PageTokens;
 import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.Resolved;
 
 /** Runs queries: the one entry point for REST, gRPC and streams. Thread-safe and never blocking. */
 public final class Queries {
@@ -76,8 +82,7 @@ public final class Queries {
       QueryMetrics metrics,
       Scheduler scheduler) {
     rangeWait = new RangeWait(scheduler, System::nanoTime);
-    ranks =
-        new RankRounds(scheduler, (request, abandoned) -> run(request, metrics.begin(), abandoned));
+    ranks = new RankRounds(scheduler, (request, abandoned) -> rerun(request, abandoned));
     this.clock = clock;
     this.namespaces = namespaces;
     this.collected = collected;
@@ -102,12 +107,22 @@ public final class Queries {
    */
   public <R> CompletableFuture<R> run(
       QueryRequest request, Duration timeout, Function<QueryResponse, R> conversion) {
+    return run(request, timeout, maxAge -> {}, conversion);
+  }
+
+  /**
+   * As {@link #run(QueryRequest, Duration, Function)}.
+   *
+   * @param onCollected gets the {@link #maxAgeNanos} of a result from the collected rankings, and
+   *     null before each attempt
+   */
+  <R> CompletableFuture<R> run(
+      QueryRequest request,
+      Duration timeout,
+      Consumer<@Nullable LongSupplier> onCollected,
+      Function<QueryResponse, R> conversion) {
     QueryMetrics.Sample sample = metrics.begin();
-    // The released histogram covers only rankings, because alerts rely on their latency.
-    boolean measured =
-        request.getRankKeys()
-            && request.getByCount() == 0
-            && request.getStep() == Window.WINDOW_UNSPECIFIED;
+    boolean measured = isMeasured(request);
     CompletableFuture<Void> abandoned = new CompletableFuture<>();
     Supplier<CompletableFuture<QueryResponse>> attempt =
         () ->
@@ -116,7 +131,7 @@ public final class Queries {
                     same ->
                         RankRounds.accepts(request)
                             ? ranks.run(request, abandoned)
-                            : run(request, sample, abandoned));
+                            : run(request, sample, onCollected, abandoned));
     CompletableFuture<R> result =
         (RequestChecks.allowsPartial(request)
                 ? attempt.get()
@@ -140,9 +155,45 @@ public final class Queries {
     return result;
   }
 
+  /** The released histogram covers only rankings, because alerts rely on their latency. */
+  private static boolean isMeasured(QueryRequest request) {
+    return request.getRankKeys()
+        && request.getByCount() == 0
+        && request.getStep() == Window.WINDOW_UNSPECIFIED;
+  }
+
+  /** Counts a query that got the response of an earlier one. */
+  void measureReuse(QueryRequest request, AnswerLabel label) {
+    if (isMeasured(request)) {
+      QueryMetrics.Sample sample = metrics.begin();
+      sample.of(Resolved.State.OPEN);
+      sample.succeeded(label);
+    }
+  }
+
+  /**
+   * Returns for how much longer a result from the collected rankings cannot change; negative if the
+   * query may already return another. Windows begin and end on whole seconds.
+   */
+  private long maxAgeNanos(QueryPlan plan, long plannedMillis, LongSupplier ranking) {
+    // First, or a collection between the two checks would go unnoticed.
+    long quiet = collector.quietNanos();
+    long nowMillis = clock.millis();
+    if (nowMillis / 1_000 != plannedMillis / 1_000 || !namespaces.isCurrent(plan.namespace())) {
+      return -1;
+    }
+    return Longs.min(
+        quiet, ranking.getAsLong(), TimeUnit.MILLISECONDS.toNanos(999 - nowMillis % 1_000));
+  }
+
   /** Runs a query again for its subscribers, who were counted when they subscribed. */
   CompletableFuture<QueryResponse> rerun(QueryRequest request) {
-    return run(request, metrics.begin(), new CompletableFuture<>());
+    return rerun(request, new CompletableFuture<>());
+  }
+
+  private CompletableFuture<QueryResponse> rerun(
+      QueryRequest request, CompletableFuture<?> abandoned) {
+    return run(request, metrics.begin(), maxAge -> {}, abandoned);
   }
 
   /** Returns the cached definition of a namespace that has been queried. */
@@ -151,7 +202,11 @@ public final class Queries {
   }
 
   private CompletableFuture<QueryResponse> run(
-      QueryRequest request, QueryMetrics.Sample sample, CompletableFuture<?> abandoned) {
+      QueryRequest request,
+      QueryMetrics.Sample sample,
+      Consumer<@Nullable LongSupplier> onCollected,
+      CompletableFuture<?> abandoned) {
+    onCollected.accept(null);
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::plan)
         .thenCompose(
@@ -160,7 +215,9 @@ public final class Queries {
                     .orElseGet(
                         () ->
                             freshRankings(plan)
-                                .thenCompose(fresh -> scan(plan, sample, abandoned, MAX_ROUNDS)))
+                                .thenCompose(
+                                    fresh ->
+                                        scan(plan, sample, onCollected, abandoned, MAX_ROUNDS)))
                     .thenApply(response -> ResultScales.add(plan, response)))
         .thenApply(
             response -> {
@@ -233,7 +290,11 @@ public final class Queries {
   }
 
   private CompletableFuture<QueryResponse> scan(
-      QueryPlan plan, QueryMetrics.Sample sample, CompletableFuture<?> abandoned, int rounds) {
+      QueryPlan plan,
+      QueryMetrics.Sample sample,
+      Consumer<@Nullable LongSupplier> onCollected,
+      CompletableFuture<?> abandoned,
+      int rounds) {
     boolean firstPage = plan.request().getPageToken().isEmpty();
     PageCursor cursor =
         firstPage ? PageCursor.getDefaultInstance() : PageTokens.read(plan, scans.rangeCount());
@@ -259,7 +320,11 @@ public final class Queries {
                         time -> {
                           sample.of(time.state());
                           return openWindows
-                              .result(plan, time)
+                              .result(
+                                  plan,
+                                  time,
+                                  ranking ->
+                                      onCollected.accept(() -> maxAgeNanos(plan, now, ranking)))
                               .map(CompletableFuture::completedFuture)
                               .orElseGet(() -> run.response(timeline, time));
                         }))
@@ -276,7 +341,7 @@ public final class Queries {
                     "some ranges no longer retain the buckets of the requested time; retry");
               }
               retention.learn(plan, expired.kept());
-              return scan(plan, sample, abandoned, rounds - 1);
+              return scan(plan, sample, onCollected, abandoned, rounds - 1);
             });
   }
 

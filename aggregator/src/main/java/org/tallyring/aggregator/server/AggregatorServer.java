@@ -48,6 +48,7 @@ import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.aggregator.web.http.ProtocolSetup;
+import org.tallyring.aggregator.web.http.StreamedRequests;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
@@ -172,7 +173,7 @@ public final class AggregatorServer implements AutoCloseable {
                         shutdown)
                     .exceptionHandler(new GrpcErrors())
                     .build(),
-                List.of(StreamedRequests::new));
+                List.of(StreamedRequests::ofGrpc));
     services.addRest(builder, inFlight, streams, denials);
     // Evaluated once, because it may resolve a host name.
     Optional<String> securityWarning = security.warning(config.host());

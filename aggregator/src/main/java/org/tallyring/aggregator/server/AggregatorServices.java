@@ -37,6 +37,7 @@ import org.tallyring.aggregator.grpc.QueryService;
 import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.grpc.TopKService;
 import org.tallyring.aggregator.grpc.TopologyService;
+import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryMetrics;
 import org.tallyring.aggregator.query.QueryWatches;
@@ -47,6 +48,10 @@ import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.round.ReadRoundService;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.proto.v1.GetTopKResponse;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 
@@ -75,6 +80,8 @@ public final class AggregatorServices implements AutoCloseable {
   private final Queries queries;
   private final QueryWatches watches;
   private final Entrance entrance;
+  private final CollectedResponses<Object, GetTopKResponse> topKResponses;
+  private final CollectedResponses<Object, QueryResponse> queryResponses;
 
   private AggregatorServices(AggregatorConfig config, AdmissionControl control) {
     loop = NetworkLoop.start("tallyring-aggregator");
@@ -125,6 +132,8 @@ public final class AggregatorServices implements AutoCloseable {
             new QueryMetrics(config.metrics()),
             requestLoops);
     watches = new QueryWatches(queries, loop);
+    topKResponses = new CollectedResponses<>(queries);
+    queryResponses = new CollectedResponses<>(queries);
     admin =
         new ForwardedAdminService(
             cluster, calls, new DefinitionChanges(calls, namespaces), watches);
@@ -137,7 +146,7 @@ public final class AggregatorServices implements AutoCloseable {
 
   /** Returns the gRPC services. */
   public List<BindableService> grpcServices() {
-    var topK = new TopKService(queries, watches);
+    var topK = new TopKService(queries, watches, topKResponses);
     var counter = new ForwardedCounterService(cluster, calls, writes);
     DirectMethods reads =
         DirectMethods.NONE
@@ -160,7 +169,7 @@ public final class AggregatorServices implements AutoCloseable {
                     requestLoops::ofRequest,
                     (request, deadline, cancelled) -> queries.run(request, Function.identity())));
     return List.of(
-        new QueryService(queries, watches),
+        new QueryService(queries, watches, queryResponses),
         topK,
         () -> ServerInterceptors.intercept(counter, new UnsafeRetryInterceptor()),
         new ReadRoundService(reads, AuthorizationContext::requireCarried, requestLoops::current),
@@ -170,7 +179,14 @@ public final class AggregatorServices implements AutoCloseable {
 
   /** Returns the interceptor that admits the calls of {@link #grpcServices}. */
   ServerInterceptor admission() {
-    return new AdmissionInterceptor(entrance, requestLoops::ofRequest);
+    return new AdmissionInterceptor(
+        entrance,
+        requestLoops::ofRequest,
+        // Such a response costs less than a rejection. Hashing a large write would not.
+        request ->
+            request instanceof GetTopKRequest
+                ? topKResponses.has(request)
+                : request instanceof QueryRequest && queryResponses.has(request));
   }
 
   Entrance entrance() {

@@ -1,10 +1,16 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Strings;
 import com.google.common.collect.ImmutableList;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.RoutingContext;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
@@ -13,12 +19,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.tallyring.aggregator.grpc.MaxAge;
+import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.PathKey;
 import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.CompleteRanking;
 import org.tallyring.query.text.QueryForm;
 
@@ -40,9 +50,31 @@ final class QueryResource {
   private final Queries queries;
   private final RenderedResults rendered;
 
+  /** Keyed by the path and the query of a GET request. */
+  private final CollectedResponses<String, Function<RequestHeaders, HttpResponse>> collected;
+
   QueryResource(Queries queries, RenderedResults rendered) {
     this.queries = queries;
     this.rendered = rendered;
+    collected = new CollectedResponses<>(queries);
+  }
+
+  /** Whether a request will get a response that was kept. */
+  boolean isRepeated(HttpRequest request) {
+    return request.method() == HttpMethod.GET && collected.has(request.path());
+  }
+
+  /** Serves a repeated request before its parameters are parsed. */
+  HttpResponse reuseOrServe(HttpService routes, ServiceRequestContext context, HttpRequest request)
+      throws Exception {
+    Function<RequestHeaders, HttpResponse> kept =
+        request.method() == HttpMethod.GET ? collected.find(request.path(), MaxAge.header()) : null;
+    return kept == null ? routes.serve(context, request) : kept.apply(request.headers());
+  }
+
+  /** Whether a response may be a download, which must not be buffered. */
+  static boolean mayStream(RoutingContext routing) {
+    return Strings.nullToEmpty(routing.query()).contains(FORMAT);
   }
 
   /** Any query, as a JSON object of parameters. */
@@ -288,18 +320,31 @@ final class QueryResource {
     // CSV has no field to report missing ranges.
     QueryRequest request = query.setRequireComplete(csv || query.getRequireComplete()).build();
     CsvResponse table = new CsvResponse(request, spreadsheet);
-    CompletableFuture<HttpResponse> response =
-        complete
-            ? table.stream(context, queries, new CompleteRanking(request, queryParameters))
-            : queries.run(
-                request,
-                result ->
-                    csv
-                        ? table.of(result)
-                        : rendered.response(request, result, parameters.reply()));
-    if (!response.isDone()) {
-      var unused = context.log().whenComplete().thenRun(() -> response.cancel(false));
+    RequestHeaders headers = context.request().headers();
+    Function<QueryResponse, Function<RequestHeaders, HttpResponse>> json =
+        result -> rendered.response(request, result, parameters.reply());
+    if (complete) {
+      return whileAwaited(
+          context, table.stream(context, queries, new CompleteRanking(request, queryParameters)));
     }
-    return response;
+    if (csv) {
+      return whileAwaited(context, queries.run(request, table::of));
+    }
+    return whileAwaited(
+            context,
+            context.method() == HttpMethod.GET
+                ? collected.run(
+                    headers.path(), request, RestServices.TIMEOUT, MaxAge.header(), json)
+                : queries.run(request, json))
+        .thenApply(response -> response.apply(headers));
+  }
+
+  /** Cancels a query when its client leaves. */
+  private static <R> CompletableFuture<R> whileAwaited(
+      ServiceRequestContext context, CompletableFuture<R> query) {
+    if (!query.isDone()) {
+      var unused = context.log().whenComplete().thenRun(() -> query.cancel(false));
+    }
+    return query;
   }
 }

@@ -6,6 +6,8 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Suppliers;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Reply;
@@ -37,14 +39,17 @@ final class RenderedResults {
           .executor(Runnable::run)
           .build();
 
-  HttpResponse response(QueryRequest request, QueryResponse result, Reply reply) {
+  /** Returns what responds to a request with given headers, such as If-None-Match. */
+  Function<RequestHeaders, HttpResponse> response(
+      QueryRequest request, QueryResponse result, Reply reply) {
     // These results are computed for each request, and would only evict the others.
     boolean unique =
         request.getKeysCount() > 0
             || RequestChecks.hasRanks(request)
             || RequestChecks.isPaged(request);
     Rendered rendered = unique ? render(request, result, reply) : shared(request, result, reply);
-    return reply.with(rendered.tag(), rendered.json());
+    return headers ->
+        new Reply(headers, reply.countsAsStrings()).with(rendered.tag(), rendered.json());
   }
 
   /** The comparison is cheap for an open window, whose results share their rows. */

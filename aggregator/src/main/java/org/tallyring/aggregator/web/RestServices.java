@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.web;
 
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.prometheus.PrometheusExpositionService;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -7,6 +8,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
@@ -30,12 +32,13 @@ import org.tallyring.aggregator.web.http.RestAuthorizer.ReadOnly;
 import org.tallyring.aggregator.web.http.RestErrors;
 import org.tallyring.aggregator.web.http.RestLimit;
 import org.tallyring.aggregator.web.http.StreamLifetime;
+import org.tallyring.aggregator.web.http.StreamedRequests;
 import org.tallyring.aggregator.web.ingest.EventsResource;
 
 /** Registers the HTTP services other than gRPC. */
 public final class RestServices {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private RestServices() {}
 
@@ -60,11 +63,23 @@ public final class RestServices {
     StreamLifetime lifetime = new StreamLifetime(streams);
     RestErrors errors = new RestErrors();
     RenderedResults rendered = new RenderedResults();
+    QueryResource queryRoutes = new QueryResource(queries, rendered);
+    add(
+        server,
+        queryRoutes,
+        errors,
+        routes ->
+            new StreamedRequests(
+                Compression.of(routes.decorate(queryRoutes::reuseOrServe)),
+                QueryResource::mayStream));
+    add(
+        server,
+        new EventsResource(cluster, writes, namespaces, admin, authenticator, registry, clock),
+        errors,
+        routes -> new StreamedRequests(Compression.of(routes), routing -> false));
     for (Object resource :
         List.of(
-            new QueryResource(queries, rendered),
             new TopKStreamResource(queries, watches, lifetime, rendered),
-            new EventsResource(cluster, writes, namespaces, admin, authenticator, registry, clock),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(admin),
             new MetricsResource(admin),
@@ -80,13 +95,7 @@ public final class RestServices {
             new UsageResource(admin),
             new ClusterResource(cluster, collected, admin),
             new SessionResource(authenticator))) {
-      server
-          .annotatedService()
-          .requestTimeout(TIMEOUT)
-          .maxRequestLength(RequestBody.MAX_BYTES)
-          .exceptionHandlers(errors)
-          .decorator(Compression::of)
-          .build(resource);
+      add(server, resource, errors, Compression::of);
     }
     Pages.addTo(server);
     // Metrics reveal the namespaces' names and traffic.
@@ -97,12 +106,26 @@ public final class RestServices {
             PrometheusExpositionService.of(registry.getPrometheusRegistry())));
     server.serviceUnder("/docs", new ReadOnly(RequiredPermission.ANONYMOUS, new LazyDocService()));
     server.errorHandler(errors);
-    RestLimit.guard(server, inFlight, entrance);
+    RestLimit.guard(server, inFlight, entrance, queryRoutes::isRepeated);
     RestAuthorizer.guard(server, authenticator);
     server.decorator(new UnknownGrpcMethods());
     AllowedOrigins.guard(server, origins);
     if (!authenticator.isOpen()) {
       server.decorator(new DeniedRequests(denials));
     }
+  }
+
+  private static void add(
+      ServerBuilder server,
+      Object resource,
+      RestErrors errors,
+      UnaryOperator<HttpService> decorator) {
+    server
+        .annotatedService()
+        .requestTimeout(TIMEOUT)
+        .maxRequestLength(RequestBody.MAX_BYTES)
+        .exceptionHandlers(errors)
+        .decorator(decorator)
+        .build(resource);
   }
 }

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,6 +14,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterAll;
@@ -65,6 +67,31 @@ final class RepliesTest {
     running.shards.correct(FakeShards.window(WindowLevel.HOUR, LAST_HOUR), "b", 1);
     await()
         .until(() -> getWithHeader(target, "if-none-match", "W/\"x\", " + tag).statusCode() == 200);
+  }
+
+  @Test
+  void aRepeatedRankingHasAMaxAgeAndFollowsTheHeadersOfEachRequest() throws Exception {
+    String target = CLICKS + "/top-k?k=49";
+    HttpResponse<String> first = running.get(target);
+    String tag = first.headers().firstValue("etag").orElseThrow();
+
+    assertThat(getWithHeader(target, "if-none-match", tag).statusCode()).isEqualTo(304);
+    assertThat(getWithHeader(target, "accept-encoding", "gzip").headers().map())
+        .containsEntry("content-encoding", List.of("gzip"));
+    assertThat(running.get(target).headers().allValues("cache-control"))
+        .singleElement(STRING)
+        .matches("no-cache, max-age-ms=\\d+");
+    assertThat(running.get(CLICKS + "/counts/a").headers().allValues("cache-control"))
+        .containsExactly("no-cache");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"format", "%66orm%61t"})
+  void streamsADownloadHoweverItsParameterIsEncoded(String format) throws Exception {
+    HttpResponse<String> download =
+        running.get(CLICKS + "/ranking?page_size=all&" + format + "=csv");
+
+    assertThat(download.headers().allValues("transfer-encoding")).containsExactly("chunked");
   }
 
   @Test

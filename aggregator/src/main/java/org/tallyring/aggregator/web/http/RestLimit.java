@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Caller;
 import org.tallyring.access.InFlightCalls;
@@ -58,15 +59,26 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   private final InFlightCalls calls;
   private final Entrance entrance;
+  private final Predicate<HttpRequest> neverQueued;
 
-  private RestLimit(HttpService service, InFlightCalls calls, Entrance entrance) {
+  private RestLimit(
+      HttpService service,
+      InFlightCalls calls,
+      Entrance entrance,
+      Predicate<HttpRequest> neverQueued) {
     super(service);
+    this.neverQueued = neverQueued;
     this.calls = calls;
     this.entrance = entrance;
   }
 
-  public static void guard(ServerBuilder server, InFlightCalls calls, Entrance entrance) {
-    server.decorator(service -> new RestLimit(service, calls, entrance));
+  /** Installs the decorator. The requests in {@code neverQueued} cost less than a rejection. */
+  public static void guard(
+      ServerBuilder server,
+      InFlightCalls calls,
+      Entrance entrance,
+      Predicate<HttpRequest> neverQueued) {
+    server.decorator(service -> new RestLimit(service, calls, entrance, neverQueued));
   }
 
   @Override
@@ -98,7 +110,9 @@ public final class RestLimit extends SimpleDecoratingHttpService {
       return unwrap().serve(context, request);
     }
     if (request.isEmpty()) {
-      return admit(context, request, route, null);
+      return neverQueued.test(request)
+          ? start(context, request)
+          : admit(context, request, route, null);
     }
     Permission own = route.method().getAnnotation(Permission.class);
     boolean anonymous = own != null && own.value() == RequiredPermission.Scope.ANONYMOUS;

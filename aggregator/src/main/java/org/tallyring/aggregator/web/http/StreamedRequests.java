@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.server;
+package org.tallyring.aggregator.web.http;
 
 import com.linecorp.armeria.common.ExchangeType;
 import com.linecorp.armeria.common.HttpRequest;
@@ -7,19 +7,31 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.RoutingContext;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import java.util.function.Predicate;
 
 /**
  * Passes a request to the server's decorators when its headers arrive. Armeria would otherwise
- * buffer the whole body of a unary call first, before any limit.
+ * buffer the whole body of a unary call first, before any limit. A response is streamed only if it
+ * must be, because each of its pieces then takes a write of its own.
  */
-final class StreamedRequests extends SimpleDecoratingHttpService {
-  StreamedRequests(HttpService service) {
+public final class StreamedRequests extends SimpleDecoratingHttpService {
+
+  private final Predicate<RoutingContext> streamsResponse;
+
+  public StreamedRequests(HttpService service, Predicate<RoutingContext> streamsResponse) {
     super(service);
+    this.streamsResponse = streamsResponse;
+  }
+
+  /** Decorates a gRPC service, which knows its streaming methods. */
+  public static HttpService ofGrpc(HttpService service) {
+    return new StreamedRequests(
+        service, routing -> service.exchangeType(routing).isResponseStreaming());
   }
 
   @Override
   public ExchangeType exchangeType(RoutingContext routing) {
-    return super.exchangeType(routing).isResponseStreaming()
+    return streamsResponse.test(routing)
         ? ExchangeType.BIDI_STREAMING
         : ExchangeType.REQUEST_STREAMING;
   }
