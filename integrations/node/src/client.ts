@@ -11,6 +11,7 @@ import { general, normalize, type Route } from "./parameters.js";
 import type { Anomalies, Count, Query, QueryParameters, Ranking, Ranks, Result } from "./queries.js";
 import type { Quota, QuotaDecision, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
+import { type Fetched, SharedResults } from "./shared-results.js";
 import { backoff, type Request, Transport } from "./transport.js";
 import { wait } from "./wait.js";
 
@@ -30,6 +31,7 @@ export class Client {
   readonly #reporter: FailureReporter;
   readonly #recorder: Recorder;
   readonly #decider: Decider;
+  readonly #shared = new SharedResults<Result>();
   #retries = MAX_RETRIES;
   #closed = false;
 
@@ -311,12 +313,13 @@ export class Client {
   #call(request: Request, { signal, timeout = this.#settings.deadline }: CallOptions): Promise<Result> {
     const cancellation = new AbortController();
     let lastError: TallyringError | undefined;
-    const retry = async (): Promise<Result> => {
+    const retry = async (): Promise<Fetched<Result>> => {
       for (let failures = 1; !this.#closed; failures++) {
-        const { document, error, retryable, retryAfter } = await this.#transport.send(request, cancellation.signal);
+        const attempt = await this.#transport.send(request, cancellation.signal);
+        const { document, error, retryable, retryAfter } = attempt;
         if (!error) {
           this.#retries = Math.min(MAX_RETRIES, this.#retries + RETRIES_PER_SUCCESS);
-          return document as Result;
+          return [document as Result, attempt.cacheControl];
         }
         const shed = document.limit === "load";
         if (!retryable || (shed && this.#retries < 1)) {
@@ -331,7 +334,8 @@ export class Client {
     return wait(
       { signal, timeout },
       (resolve, reject) => {
-        retry().then(resolve, reject);
+        const query = `${request.path} ${request.body ?? ""}`;
+        (this.#closed ? Promise.reject(closedError()) : this.#shared.get(query, retry)).then(resolve, reject);
         return () => {
           cancellation.abort();
         };

@@ -66,6 +66,7 @@ export interface Attempt {
   gauges?: string | undefined;
   /** The header `tallyring-minimums`. */
   minimums?: string | undefined;
+  cacheControl?: string | undefined;
   /** The id of the cluster that the attempt reached, as far as it is known. */
   cluster?: string | undefined;
 }
@@ -340,10 +341,11 @@ function interpret(server: URL, response: http.IncomingMessage, text: string, pr
   }
   const gauges = response.headers["tallyring-gauges"]?.toString();
   const minimums = response.headers["tallyring-minimums"]?.toString();
+  const cacheControl = response.headers["cache-control"];
   if (status >= 200 && status < 300) {
     // Anything else comes from a proxy, such as a maintenance page.
     return status === 200 && document !== undefined && proof.some((field) => field in document)
-      ? { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums }
+      ? { status, document, retryable: false, retryAfter: 0, sent: true, gauges, minimums, cacheControl }
       : unavailable(`HTTP ${status} from ${server.host} is not a response of Tallyring`, true);
   }
   // A proxy may send JSON too, but not with such a reason, and only a proxy sends a status above 507.

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { createRequire } from "node:module";
 import net from "node:net";
 import { test } from "node:test";
+import { TallyringError } from "tallyring";
 import { complete, connect, fakeServer, hang, respond } from "./fake-server.mjs";
 
 test("require and import share their classes where Node.js can require an ES module", async () => {
-  const { TallyringError } = await import("tallyring");
   const required = createRequire(import.meta.url)("tallyring");
   assert.equal(required.TallyringError === TallyringError, Boolean(process.features.require_module));
 });
@@ -211,4 +211,31 @@ test("a signal or a timeout cancels a query", async (t) => {
   await assert.rejects(query, { name: "AbortError" });
   await disconnected;
   await assert.rejects(client.topK("m", { timeout: 1 }), { reason: "DEADLINE" });
+});
+
+const withMaxAge = (millis) =>
+  respond(200, { total: "7", ...complete }, { "cache-control": `no-cache, max-age-ms=${millis}` });
+
+test("equal queries get copies of one result within its max age", { timeout: 20_000 }, async (t) => {
+  const server = await fakeServer(t, [withMaxAge(999)]);
+  const { client } = connect(t, server);
+  // A stalled machine may let a result expire.
+  for (let calls = 0; server.requests.length + 2 > calls; calls++) {
+    const result = await client.total("m");
+    assert.equal(result.total, "7");
+    result.total = "changed";
+  }
+  const requests = server.requests.length;
+  await client.total("other");
+  assert.equal(server.requests.length, requests + 1);
+  await client.close();
+  await assert.rejects(client.total("other"), TallyringError);
+});
+
+test("an expired result is fetched again, and a failure is not shared", async (t) => {
+  const server = await fakeServer(t, [withMaxAge(0), respond(400, { reason: "BAD_K" }), withMaxAge(0)]);
+  const { client } = connect(t, server);
+  await client.total("m");
+  const results = await Promise.allSettled([client.total("m"), client.total("m"), client.total("m")]);
+  assert.deepEqual(results.map(({ status }) => status).sort(), ["fulfilled", "fulfilled", "rejected"]);
 });

@@ -40,6 +40,32 @@ class QueryTest(ClientTestCase):
             self.client().total("m", timeout=TIMEOUT)
         self.assertEqual(len(self.server.requests), 101)
 
+    @mock.patch("tallyring._shared.monotonic")
+    def test_reuses_a_result_only_for_its_max_age(self, now):
+        self.server.default = 200, TOTAL, ("cache-control", "no-cache, max-age-ms=100")
+        client = self.client()
+        for now.return_value, metric, requests in [
+            (5.0, "m", 1),
+            (5.099, "m", 1),
+            (5.099, "other", 2),
+            (5.101, "m", 3),
+        ]:
+            result = client.total(metric)
+            self.assertEqual((result, len(self.server.requests)), (TOTAL, requests))
+            result.clear()
+
+    @mock.patch("tallyring._shared._MAX_WAIT", TIMEOUT)
+    @mock.patch("tallyring._shared.monotonic")
+    def test_concurrent_queries_share_one_request(self, now):
+        self.server.default = 200, TOTAL, ("cache-control", "no-cache, max-age-ms=0")
+        client = self.client()
+        now.return_value = 5.0
+        client.total("m")
+        now.return_value = 5.1
+        with ThreadPoolExecutor(8) as threads:
+            self.assertEqual(list(threads.map(client.total, ["m"] * 8)), [TOTAL] * 8)
+        self.assertEqual(len(self.server.requests), 2)
+
     def test_each_query_uses_its_route(self):
         client = self.client()
         start = datetime(2024, 5, 2, tzinfo=timezone.utc)

@@ -24,6 +24,7 @@ from urllib.parse import quote, urlsplit
 from ._callbacks import log
 from ._clock import monotonic
 from ._model import TallyringError
+from ._shared import Document, SharedResults
 from ._stalls import StallDetector
 
 File = Union[str, "os.PathLike[str]"]
@@ -94,6 +95,8 @@ class Response(NamedTuple):
     # The id of the cluster that the attempt reached, as far as it is known.
     cluster: str = ""
     minimums: str = ""
+    content: bytes = b""
+    cache_control: str = ""
 
     @property
     def own(self) -> bool:
@@ -162,10 +165,17 @@ class Transport:
         self._retries = _MAX_RETRIES  # Concurrent updates can get lost, which does no harm.
         self._stalls = {each: StallDetector(partial(self._leave, each)) for each in servers}
         self._last_stall: tuple[Server | None, float] = None, 0.0
+        self._shared = SharedResults(_parse)
 
-    def call(self, method: str, path: str, body: bytes | None, timeout: float) -> dict[str, Any]:
-        """Sends an idempotent request, and retries it until the timeout."""
+    def call(self, method: str, path: str, body: bytes | None, timeout: float) -> Document:
+        """Returns the result of an idempotent request, which it retries until the timeout."""
         deadline = monotonic() + timeout
+        send = partial(self._retry, method, path, body, timeout, deadline)
+        return self._shared.get((path, body), send)
+
+    def _retry(
+        self, method: str, path: str, body: bytes | None, timeout: float, deadline: float
+    ) -> tuple[Document, bytes, str]:
         failures = 0
         while True:
             connection = self.connect(deadline)
@@ -175,7 +185,7 @@ class Transport:
                 response = self.exchange(connection, method, path, body, deadline)
             if response.status == 200 and response.own:
                 self._retries = min(_MAX_RETRIES, self._retries + _RETRIES_PER_SUCCESS)
-                return response.document
+                return response.document, response.content, response.cache_control
             error = response.error()
             if not response.retryable or error.reason == "BAD_CREDENTIALS":
                 raise error
@@ -253,6 +263,8 @@ class Transport:
         if reply.status < 300 and document.keys().isdisjoint(proof):
             document = {}  # It is no outcome, result or definition, so it comes from a proxy.
         response = Response(reply.status, document, retry_after, gauges, cluster, minimums)
+        if cache_control := reply.getheader("cache-control", ""):
+            response = response._replace(content=bytes(content), cache_control=cache_control)
         if response.retryable or _lacks_ranges(response.document):
             self._rotate(server)
             self._rotate(self._stalled())
@@ -304,7 +316,7 @@ class Transport:
             with closing(self._open(server, tls, monotonic() + _PROBE_TIMEOUT)) as http:
                 http.request("GET", server.prefix + "/healthz")
                 reply = http.getresponse()
-                health = _parse(bytearray(reply.read()))
+                health = _parse(reply.read())
         except (OSError, HTTPException, ValueError):
             return _SILENT
         return _INCOMPLETE if _lacks_ranges(health) or reply.status >= 500 else _COMPLETE
@@ -409,7 +421,7 @@ def _remaining(deadline: float) -> float:
     return remaining
 
 
-def _parse(content: bytearray) -> dict[str, Any]:
+def _parse(content: bytes | bytearray) -> dict[str, Any]:
     try:
         document = json.loads(content, parse_float=Decimal)
     except (ValueError, RecursionError):

@@ -233,7 +233,7 @@ public final class Namespaces {
   }
 
   <Q, R> R call(String name, ReadRequest.Method<AdminServiceStub, Q, R> method, Q request) {
-    return reader.send(
+    return reader.change(
         new ReadRequest<R, R>(
             name,
             null,

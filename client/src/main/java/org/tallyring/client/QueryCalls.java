@@ -19,6 +19,7 @@ final class QueryCalls {
   ReadRequest<QueryResponse, QueryResult> once() {
     return ReadRequest.scanning(
         "query",
+        request,
         ReadRequest.calling(QueryServiceGrpc::newStub, QueryServiceStub::query, request),
         this::result);
   }

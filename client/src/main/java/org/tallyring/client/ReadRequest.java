@@ -3,6 +3,8 @@ package org.tallyring.client;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.StreamObserver;
@@ -12,6 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
@@ -22,6 +25,7 @@ import org.tallyring.proto.v1.ErrorReason;
  * @param call sends the request
  * @param converter converts the response to the result
  * @param attemptLimit the timeout of one attempt at one server
+ * @param query equal for the requests that may share a result; null if this one never does
  * @param <R> the response type
  * @param <A> the result type
  */
@@ -30,7 +34,8 @@ record ReadRequest<R, A>(
     @Nullable ByteString key,
     ReadCall.Attempt<R> call,
     Function<R, A> converter,
-    Duration attemptLimit) {
+    Duration attemptLimit,
+    @Nullable Object query) {
 
   private static final int MAX_BYTES = 4 << 20;
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
@@ -44,13 +49,27 @@ record ReadRequest<R, A>(
   /** Creates a request with the default timeout per attempt. */
   ReadRequest(
       String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> converter) {
-    this(name, key, call, converter, ATTEMPT_TIMEOUT);
+    this(name, key, call, converter, ATTEMPT_TIMEOUT, null);
   }
 
   /** Creates a request to an aggregator, which may have to scan every range. */
   static <R, A> ReadRequest<R, A> scanning(
-      String name, ReadCall.Attempt<R> call, Function<R, A> converter) {
-    return new ReadRequest<>(name, null, call, converter, SCAN_ATTEMPT_TIMEOUT);
+      String name, MessageLite query, ReadCall.Attempt<R> call, Function<R, A> converter) {
+    return new ReadRequest<>(
+        name,
+        null,
+        call,
+        converter,
+        SCAN_ATTEMPT_TIMEOUT,
+        SmallReads.isSmall(query) ? null : query);
+  }
+
+  /** Returns the same request, whose attempts pass through an interceptor. */
+  ReadRequest<R, A> through(ClientInterceptor interceptor) {
+    ReadCall.Attempt<R> intercepted =
+        (channel, timeout, observer) ->
+            call.start(ClientInterceptors.intercept(channel, interceptor), timeout, observer);
+    return new ReadRequest<>(name, key, intercepted, converter, attemptLimit, query);
   }
 
   /** Returns the same request, which also reports the failure of each attempt. */
@@ -77,7 +96,7 @@ record ReadRequest<R, A>(
                     observer.onCompleted();
                   }
                 });
-    return new ReadRequest<>(name, key, reporting, converter, attemptLimit);
+    return new ReadRequest<>(name, key, reporting, converter, attemptLimit, query);
   }
 
   /** A unary method of a gRPC stub. */

@@ -23,6 +23,7 @@ import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.round.RoundChannels;
 import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -72,6 +73,7 @@ final class Reader implements AutoCloseable {
   private final RoundChannels rounds;
   private final EventLoop loop;
   private final TimerThread timer;
+  private final SharedResults shared;
   private final ServerOrder order = new ServerOrder();
   private final RetryBudget retries = new RetryBudget();
   private final Executor callbacks;
@@ -97,6 +99,7 @@ final class Reader implements AutoCloseable {
     this.loop = loop;
     rounds = new RoundChannels(loop);
     this.timer = timer;
+    shared = new SharedResults(loop::nanoTime, loop::schedule);
     this.callbacks = callbacks;
     this.random = random;
   }
@@ -121,13 +124,46 @@ final class Reader implements AutoCloseable {
 
   /** As {@link #send(ReadRequest)}, with a timeout instead of the deadline. */
   <R, A> A send(ReadRequest<R, A> request, Duration timeout) {
-    return request.converter().apply(await(start(request, timeout)));
+    return await(read(request, timeout)).get();
+  }
+
+  /** As {@link #send(ReadRequest)}, for a request that may change the results of queries. */
+  <R, A> A change(ReadRequest<R, A> request) {
+    try {
+      return send(request);
+    } finally {
+      shared.clear();
+    }
+  }
+
+  /** Starts a request, unless it can share the result of an equal one. */
+  private <R, A> CompletableFuture<Supplier<A>> read(ReadRequest<R, A> request, Duration timeout) {
+    Object query = request.query();
+    if (query == null || closed || stopped != null) {
+      return start(request, timeout)
+          .thenApply(response -> () -> request.converter().apply(response));
+    }
+    Arguments.requirePositive("timeout", timeout);
+    return shared.get(
+        query,
+        () -> {
+          MaxAgeHeader maxAge = new MaxAgeHeader();
+          return startOrFail(request.through(maxAge), timeout)
+              .thenApply(
+                  response ->
+                      new SharedResults.Response<>(
+                          () -> request.converter().apply(response), maxAge.value()));
+        });
   }
 
   /** As {@link #sendAsync}, for the client's own use: the result completes on the loop. */
   <R, A> CompletableFuture<A> sendInternal(ReadRequest<R, A> request, Duration timeout) {
+    return startOrFail(request, timeout).thenApply(request.converter());
+  }
+
+  private <R> CompletableFuture<R> startOrFail(ReadRequest<R, ?> request, Duration timeout) {
     try {
-      return start(request, timeout).thenApply(request.converter());
+      return start(request, timeout);
     } catch (IllegalStateException isClosed) {
       return CompletableFuture.failedFuture(
           TallyringException.definite(
@@ -142,15 +178,15 @@ final class Reader implements AutoCloseable {
     CompletableFuture<A> result = new CompletableFuture<>();
     // Unlike thenApplyAsync, this uses the executor for a failure too.
     var unused =
-        start(request, timeout)
+        read(request, timeout)
             .whenCompleteAsync(
                 (response, failure) -> {
                   if (failure != null) {
-                    result.completeExceptionally(failure);
+                    result.completeExceptionally(Errors.unwrap(failure));
                     return;
                   }
                   try {
-                    result.complete(request.converter().apply(response));
+                    result.complete(response.get());
                   } catch (RuntimeException | Error unusable) {
                     result.completeExceptionally(unusable);
                   }

@@ -47,6 +47,7 @@ public record TopK(Label label, List<Item> items, OptionalLong totalCount) {
             .build();
     return ReadRequest.scanning(
         "top",
+        request,
         ReadRequest.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTopK, request),
         TopK::of);
   }
