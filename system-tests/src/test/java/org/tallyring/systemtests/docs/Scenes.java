@@ -53,6 +53,12 @@ public final class Scenes {
     return found;
   }
 
+  /** Replaces a text in all commands, such as the default address of a server. */
+  Scenes replace(String text, String replacement) {
+    scenes.replaceAll(scene -> new Scene(scene.commands.replace(text, replacement), scene.output));
+    return this;
+  }
+
   /** The number of {@code sh} blocks. */
   public int size() {
     return scenes.size();
