@@ -322,17 +322,42 @@ final class ArchivedEventsIT {
         Files.copy(file, hour.resolve(file.getFileName()));
       }
     }
-    String view =
-        sqlOfTheGuide("CREATE VIEW")
-            .replace("CREATE", "SET TimeZone = 'America/Los_Angeles'; CREATE OR REPLACE")
-            .replace("'lake/", "'" + lake + "/");
+    String commit = "_commits/0000000001.json";
+    MoreFiles.createParentDirectories(lake.resolve(commit));
+    Files.copy(archive.resolve(commit), lake.resolve(commit));
+    String view = "SET TimeZone = 'America/Los_Angeles'; " + viewOfTheGuide(lake);
 
-    assertThat(ArchiveSql.rows(lake, view + sqlOfTheGuide("SELECT").replace("tokens", "cart")))
+    assertThat(
+            ArchiveSql.rows(
+                lake, view + sqlOfTheGuide("SELECT (event_time").replace("tokens", "cart")))
         .singleElement()
         .asString()
         .startsWith("2026-03-01\t1");
     assertThat(ArchiveSql.rows(lake, view + "SELECT hour FROM events WHERE hour < 12"))
         .containsExactly("5");
+  }
+
+  @Test
+  void theViewOfTheGuideOmitsOnlyTheCopiesOfARecovery() throws IOException, SQLException {
+    String sum = "SELECT sum(amount)::INT FROM events";
+    export();
+    shop.record("{'key':'erika','metric':'cart'}");
+    shop.run("snapshot create " + shop.name());
+    shop.record("{'key':'erika','metric':'cart','delta':20}");
+    export();
+    recover().assertSuccess();
+    shop.record("{'key':'erika','metric':'cart','delta':300}");
+    export();
+
+    assertThat(cartsOf(shop)).containsExactly(0L, 0L, 321L);
+    assertThat(ArchiveSql.rows(archive, sum)).as("with the copy").containsExactly("341");
+    assertThat(ArchiveSql.rows(archive, viewOfTheGuide(archive) + sum)).containsExactly("321");
+  }
+
+  private static String viewOfTheGuide(Path lake) throws IOException {
+    return sqlOfTheGuide("CREATE VIEW")
+        .replace("CREATE", "CREATE OR REPLACE")
+        .replace("'lake/", "'" + lake + "/");
   }
 
   /** The first statement that starts with the given words. */
