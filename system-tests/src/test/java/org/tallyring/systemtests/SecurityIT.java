@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -56,6 +57,8 @@ import org.tallyring.proto.v1.ReadRoundRequest;
 import org.tallyring.proto.v1.ReadRoundServiceGrpc;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.systemtests.docs.Scenes;
+import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
@@ -199,6 +202,28 @@ final class SecurityIT {
     assertThat(Files.readString(security.path().resolveSibling("audit.log")))
         .contains(
             "\"caller\":\"admin\",\"address\":\"127.0.0.1\",\"call\":\"AdminService/CreateNa");
+  }
+
+  @Test
+  void theGuideRotatesAToken() throws Exception {
+    Scenes scenes = Scenes.of("guides/security.md");
+    assertThat(scenes.size()).isEqualTo(3);
+    String old =
+        new CallerFile(security.callers()).add("orders", Grant.parse("", "write:default"), null);
+    Path file = Files.writeString(processes.directory().resolve("orders.token"), old);
+    await().until(() -> get("/v1/session", old).statusCode() == 200);
+
+    scenes.run(
+        processes,
+        Map.of(
+            "PATH", BuildPaths.root().resolve("deploy/bin") + ":" + System.getenv("PATH"),
+            "TALLY_SERVER", address,
+            "TALLY_CA", security.authority().toString(),
+            "TALLY_AUTH_CALLERS", security.callers().toString(),
+            "TOKEN_FILE", file.toString()));
+
+    await().until(() -> get("/v1/session", old).statusCode() == 401);
+    assertThat(get("/v1/session", Files.readString(file).strip()).body()).contains("orders-2");
   }
 
   @ParameterizedTest

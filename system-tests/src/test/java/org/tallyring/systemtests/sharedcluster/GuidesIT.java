@@ -23,7 +23,13 @@ final class GuidesIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @ParameterizedTest
-  @CsvSource({"rate-limiting.md, 6", "leaderboards.md, 6", "grafana.md, 1", "shop-orders.md, 5"})
+  @CsvSource({
+    "rate-limiting.md, 6",
+    "leaderboards.md, 6",
+    "grafana.md, 1",
+    "shop-orders.md, 5",
+    "corrections.md, 2"
+  })
   void everyBlockPrintsTheDocumentedOutput(String page, int blocks) throws IOException {
     Scenes scenes = Scenes.of("guides/" + page);
     assertThat(scenes.size()).isEqualTo(blocks);
