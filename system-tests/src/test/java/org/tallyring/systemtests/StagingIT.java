@@ -113,6 +113,7 @@ final class StagingIT {
 
   private static String backUp(String name, String... options) {
     String location = processes.directory().resolve(name).toString();
+    production.awaitLatestDefinition(name);
     production.tally().succeed("backup --to " + location, options);
     return location;
   }
@@ -241,6 +242,7 @@ final class StagingIT {
 
       assertThat(copy.tally().succeed(restore + " --without-webhooks").lines())
           .containsExactly(name + "\t0\t0");
+      copy.awaitLatestDefinition(name);
       assertThat(copy.tally().succeed("webhook list --output tsv" + namespace).stdout()).isEmpty();
       assertThat(copy.tally().succeed("threshold list" + namespace).stdout()).contains("busy");
     }

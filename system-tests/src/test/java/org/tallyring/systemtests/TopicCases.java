@@ -376,6 +376,7 @@ abstract class TopicCases {
       client.namespaces().deleteMetric("rescaled", "units");
       client.namespaces().createMetric("rescaled", "units", MetricOptions.defaults().scale(2));
     }
+    cluster().awaitLatestDefinition("rescaled");
 
     send("rescaled", 0, 5, TopicCases::order);
 

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
@@ -161,10 +162,10 @@ public final class Standalone implements AutoCloseable {
                 () ->
                     direct
                         .admin()
-                        .listNamespaces(ListNamespacesRequest.getDefaultInstance())
+                        .listNamespaces(
+                            ListNamespacesRequest.newBuilder().addNames(namespace).build())
                         .getNamespacesList()
                         .stream()
-                        .filter(each -> each.getName().equals(namespace))
                         .findFirst()
                         .orElse(NamespaceDefinition.getDefaultInstance()),
                 condition);
@@ -175,6 +176,18 @@ public final class Standalone implements AutoCloseable {
   /** Waits until every shard lists a new namespace. */
   public void awaitNamespace(String name) {
     awaitDefinition(name, listed -> listed.getName().equals(name));
+  }
+
+  /** Waits until every shard lists the result of all earlier changes of an existing namespace. */
+  public void awaitLatestDefinition(String namespace) {
+    // Unlike GetNamespace, a dry run reads ZooKeeper.
+    UpdateNamespaceRequest nothing =
+        UpdateNamespaceRequest.newBuilder().setNamespace(namespace).setDryRun(true).build();
+    NamespaceDefinition stored = api.admin().updateNamespace(nothing).getNamespace();
+    awaitDefinition(
+        namespace,
+        listed ->
+            listed.getUid() == stored.getUid() && listed.getRevision() >= stored.getRevision());
   }
 
   /** Runs CLI commands against this cluster. */

@@ -109,6 +109,7 @@ final class RedefinedMetricIT {
   private void recreate(String metric, MetricOptions options) {
     client.namespaces().deleteMetric(NAMESPACE, metric);
     client.namespaces().createMetric(NAMESPACE, metric, options);
+    cluster.awaitLatestDefinition(NAMESPACE);
   }
 
   private static long count(String metric) {

@@ -17,12 +17,13 @@ record Tenant(Standalone cluster, String name) {
     this(cluster, "t-" + UUID.randomUUID());
   }
 
-  /** Creates the namespace. JSON here has single quotes. */
+  /** Creates the namespace, and waits until every shard lists it. JSON here has single quotes. */
   Tenant create(String fields) {
     ok(
         cluster
             .api()
             .post("/v1/namespaces", ("{'name':'" + name + "'," + fields + "}").replace('\'', '"')));
+    cluster.awaitNamespace(name);
     return this;
   }
 

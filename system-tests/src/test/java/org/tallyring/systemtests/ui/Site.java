@@ -3,6 +3,7 @@ package org.tallyring.systemtests.ui;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.List;
@@ -50,9 +51,13 @@ final class Site implements BeforeAllCallback, AfterAllCallback {
     return api().get("/v1/namespaces/" + namespace).status() == 200;
   }
 
-  /** Creates a namespace from a REST document. */
+  /** Creates a namespace from a REST document, and waits until a page would find it. */
   void define(String document) {
-    post("/v1/namespaces", document);
+    awaitLatestDefinition(post("/v1/namespaces", document).required("name").asText());
+  }
+
+  void awaitLatestDefinition(String namespace) {
+    Objects.requireNonNull(cluster).awaitLatestDefinition(namespace);
   }
 
   void record(String namespace, String metric, String key, long delta) {
@@ -70,8 +75,9 @@ final class Site implements BeforeAllCallback, AfterAllCallback {
     await().until(() -> api().get(path).body().at("/items/0/id").asText(), key::equals);
   }
 
-  private void post(String path, String document) {
+  private JsonNode post(String path, String document) {
     ClusterApi.RestResponse response = api().post(path, document);
     assertThat(response.status()).as("%s", response.body()).isEqualTo(200);
+    return response.body();
   }
 }
