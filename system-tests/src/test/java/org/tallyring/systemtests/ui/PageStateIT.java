@@ -39,14 +39,27 @@ final class PageStateIT {
             .formatted(namespace));
   }
 
+  /** Waits for the incidents too, because their row moves the buttons below it. */
+  private static void openAlerts(String namespace) {
+    tab.open(site.url("/alerts?namespace=" + namespace));
+    assertThat(tab.find("#incidents")).containsText("No open incidents");
+  }
+
+  /** Stores a rule or a webhook, and waits until every shard lists it. */
   private static void put(String path, String document) {
     RequestOptions body =
         RequestOptions.create().setHeader("content-type", "application/json").setData(document);
     assertThat(tab.page().request().put(site.url("/v1/namespaces/" + path), body)).isOK();
+    site.awaitLatestDefinition(namespaceOf(path));
   }
 
   private static JsonNode get(String path) {
+    site.awaitLatestDefinition(namespaceOf(path));
     return site.api().get("/v1/namespaces/" + path).body();
+  }
+
+  private static String namespaceOf(String path) {
+    return path.substring(0, path.indexOf('/'));
   }
 
   /** The selector is a search field once the shared cluster has many namespaces. */
@@ -71,7 +84,7 @@ final class PageStateIT {
   void aDoubleClickOnRemoveAsksAndThenRemovesOneRule() {
     define("ui-remove");
     List.of("a", "b", "c").forEach(name -> put("ui-remove/thresholds/" + name, RULE));
-    tab.open(site.url("/alerts?namespace=ui-remove"));
+    openAlerts("ui-remove");
 
     tab.field("Remove a").dblclick();
     assertThat(tab.find("dialog")).containsText("Remove the rule a?");
@@ -125,7 +138,7 @@ final class PageStateIT {
         "{\"url\": \"%s\", \"format\": \"slack\", \"rules\": [\"busy\"]}"
             .formatted(site.url("/old")));
     JsonNode before = get("ui-edit/thresholds").path("rules");
-    tab.open(site.url("/alerts?namespace=ui-edit"));
+    openAlerts("ui-edit");
 
     for (String name : rules.keySet()) {
       tab.field("Edit " + name).click();
@@ -153,7 +166,7 @@ final class PageStateIT {
   void savingOverAnotherAdminsChangeIsRejected() {
     define("ui-conflict");
     put("ui-conflict/thresholds/busy", RULE);
-    tab.open(site.url("/alerts?namespace=ui-conflict"));
+    openAlerts("ui-conflict");
     tab.field("Edit busy").click();
     put("ui-conflict/thresholds/busy", "{\"window\": \"day\", \"limit\": 60}");
 
@@ -185,8 +198,7 @@ final class PageStateIT {
   void withoutTheServerIncidentsAreUnknownAndASwitchShowsNothingOfTheOtherNamespace() {
     define("ui-outage");
     put("ui-outage/thresholds/busy", RULE);
-    tab.open(site.url("/alerts?namespace=ui-outage"));
-    assertThat(tab.find("#incidents")).containsText("No open incidents");
+    openAlerts("ui-outage");
 
     tab.page().route("**/v1/**", Route::abort);
     assertThat(tab.find("#incidents")).containsText("Unknown: Cannot reach the server.");
@@ -201,7 +213,7 @@ final class PageStateIT {
     define("ui-outcome");
     put("ui-outcome/webhooks/chat", "{\"url\": \"%s\"}".formatted(site.url("/missing")));
     tab.page().setViewportSize(390, 500);
-    tab.open(site.url("/alerts?namespace=ui-outcome"));
+    openAlerts("ui-outcome");
     List<Route> held = hold("**/test");
 
     tab.field("Test chat").click();
@@ -226,8 +238,11 @@ final class PageStateIT {
     tab.button("Delete permanently").click();
 
     assertThat(tab.button("Cancel")).isDisabled();
-    tab.page().keyboard().press("Escape");
-    tab.page().keyboard().press("Escape");
+    for (int i = 0; i < 2; i++) {
+      tab.page().keyboard().press("Escape");
+      // The browser closes the dialog, and tells the page only with a later frame.
+      assertThat(tab.find("dialog[open]")).isVisible();
+    }
     tab.page().waitForCondition(() -> !held.isEmpty());
     held.get(0).abort();
     assertThat(tab.find("dialog[open] [role=alert]")).hasText("Cannot reach the server.");
