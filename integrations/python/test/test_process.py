@@ -9,6 +9,9 @@ import unittest
 
 from fake_server import TIMEOUT, ClientTestCase
 
+# Python runs the handler of a signal that arrives just before a wait only once that wait ends.
+IDLE = "while True: threading.Event().wait(0.05)"
+
 
 class ProcessTest(ClientTestCase):
     def run_script(self, script, server=None, exit_timeout=TIMEOUT, returncode=0):
@@ -119,7 +122,7 @@ class ProcessTest(ClientTestCase):
             tallyring.Client().close()
             tallyring.Client({self.server.address!r}, linger=0.1).record("clicks", "desk")
             threading.Thread(target=stop).start()
-            threading.Event().wait()
+            {IDLE}
             """)
         self.assertEqual((stderr, self.server.keys()), ("", ["desk"] + ["lamp"] * 1000))
 
@@ -152,7 +155,7 @@ class ProcessTest(ClientTestCase):
                 tallyring.Client({self.server.address!r}, linger=0.1).record("clicks", "lamp")
                 os.kill(os.getpid(), signal.SIGHUP)
             threading.Thread(target=work).start()
-            threading.Event().wait()
+            {IDLE}
             """
         command = [sys.executable, "-B", "-c", textwrap.dedent(script)]
         process = subprocess.run(command, timeout=TIMEOUT)
@@ -185,12 +188,12 @@ class ProcessTest(ClientTestCase):
         self.assertEqual((stderr, self.server.keys()), ("", ["lamp"] * 100))
 
     def test_a_child_does_not_miss_a_signal_right_after_its_fork(self):
-        self.run_script("""
+        self.run_script(f"""
             import signal
             for _ in range(50):
                 if (child := os.fork()) == 0:
                     signal.alarm(10)
-                    threading.Event().wait()
+                    {IDLE}
                 os.kill(child, signal.SIGTERM)
                 assert os.WTERMSIG(os.wait()[1]) == signal.SIGTERM
             """)
