@@ -191,6 +191,7 @@ final class ArchivedEventsIT {
 
   private Tally.Outcome recover() {
     shop.run("snapshot restore --replace " + shop.name());
+    cluster.awaitLatestDefinition(shop.name());
     return shop.attempt("replay " + archive);
   }
 
