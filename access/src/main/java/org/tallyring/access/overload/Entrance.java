@@ -113,6 +113,10 @@ public final class Entrance {
         .register(registry);
   }
 
+  public AdmissionControl control() {
+    return control;
+  }
+
   /**
    * Starts or rejects a call, now or later.
    *

@@ -12,8 +12,12 @@ import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.memory.StateMemory;
 
-/** The environment of a real process: platform threads and the JVM's monotonic clock. */
-public record SystemEnvironment(ShardClock clock, StateMemory memory) implements Environment {
+/**
+ * The environment of a real process: platform threads and the JVM's monotonic clock.
+ *
+ * @param admission watches the queues of the loops
+ */
+public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionControl admission) implements Environment {
 
   private static final ScheduledThreadPoolExecutor TIMER =
       LoggingScheduler.daemon("shard-timeouts");
@@ -23,9 +27,9 @@ public record SystemEnvironment(ShardClock clock, StateMemory memory) implements
     TIMER.setRemoveOnCancelPolicy(true);
   }
 
-  /** Uses the heap budget of this process. */
+  /** Uses the heap budget and the admission control of this process. */
   public SystemEnvironment(ShardClock clock) {
-    this(clock, StateMemory.ofProcess());
+    this(clock, StateMemory.ofProcess(), AdmissionControl.ofProcess());
   }
 
   @Override
@@ -51,7 +55,7 @@ public record SystemEnvironment(ShardClock clock, StateMemory memory) implements
   @Override
   public ExecutorService newLoop(String name) {
     Loop loop = new Loop(name);
-    AdmissionControl.ofProcess().watch(loop);
+    admission.watch(loop);
     return loop;
   }
 

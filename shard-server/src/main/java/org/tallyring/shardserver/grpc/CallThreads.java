@@ -57,7 +57,6 @@ public final class CallThreads implements ServerCallExecutorSupplier, AutoClosea
             new LinkedBlockingQueue<>(),
             task -> new Thread(task, shardId + "-call"));
     others.allowCoreThreadTimeOut(true);
-    AdmissionControl.ofProcess().watch(others);
   }
 
   /** Runs tasks on the calling thread, and delayed ones on a timer. */

@@ -29,15 +29,11 @@ final class ConnectionLimiter {
    * with a custom server channel. One per core: with Netty's default of two, each wake-up handles
    * half as many calls.
    */
-  private static final EventLoopGroup THREADS =
+  static final EventLoopGroup THREADS =
       new MultiThreadIoEventLoopGroup(
           Runtime.getRuntime().availableProcessors(),
           new DefaultThreadFactory("grpc-server", true),
           EPOLL ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
-
-  static {
-    THREADS.forEach(AdmissionControl.ofProcess()::watch);
-  }
 
   private final int maxConnections;
   private final AtomicInteger open = new AtomicInteger();

@@ -46,6 +46,8 @@ public final class ShardEndpoint implements AutoCloseable {
     this.services = services;
     this.callThreads = callThreads;
     connections = new ConnectionLimiter(limits.maxConnections());
+    ConnectionLimiter.THREADS.forEach(services.admission::watch);
+    services.admission.watch(callThreads.others());
     // grpc-java's transport-neutral builder takes only a port and would bind every address.
     server =
         services

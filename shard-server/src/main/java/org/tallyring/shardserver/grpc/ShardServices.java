@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import org.tallyring.access.overload.AdmissionControl;
 import io.grpc.BindableService;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptors;
@@ -72,6 +73,8 @@ public final class ShardServices implements AutoCloseable {
 
   private final List<BindableService> services;
 
+  final AdmissionControl admission;
+
   private final AuthInterceptor auth;
 
   private final CallLimitInterceptor limit;
@@ -98,6 +101,7 @@ public final class ShardServices implements AutoCloseable {
       Entrance entrance) {
     shardId = routing.shard.id();
     this.routing = routing;
+    admission = entrance.control();
     BatchRouter router = routing.router;
     RangeTable table = routing.shard.table();
     ShardRanges ranges = routing.ranges;
@@ -126,7 +130,7 @@ public final class ShardServices implements AutoCloseable {
         new NamedSnapshots(routing.coordination.snapshots(), archive, shardId, watch);
     new AbandonedSnapshots(snapshots, shardId, watch, snapshotCalls).start();
 
-    scans = new RangeScans(shardId, table, ranges, clock);
+    scans = new RangeScans(shardId, table, ranges, clock, admission::scansAreBehind);
     var scanEndpoint = new ScanEndpoint(scans, namespaces);
     rules =
         new RuleMonitor(
@@ -175,7 +179,8 @@ public final class ShardServices implements AutoCloseable {
             routing.shard.meters(),
             namespaces,
             clock,
-            routing.scheduler);
+            routing.scheduler,
+            admission::rangesAreBehind);
     var counter =
         new CounterEndpoint(
             rows,

@@ -62,6 +62,7 @@ public final class ShardServer implements AutoCloseable {
   private final ShardServerSettings settings;
   private final Coordination coordination;
   private final GrpcPeers peers;
+  private final AdmissionControl admission;
   private final Shard shard;
   private final ShardServices services;
   private final ShardEndpoint endpoint;
@@ -81,8 +82,9 @@ public final class ShardServer implements AutoCloseable {
     this.coordination = coordination;
     this.peers =
         new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
-    this.shard =
-        new Shard(settings, coordination, journals, peers, new SystemEnvironment(clock), registry);
+    var environment = new SystemEnvironment(clock);
+    this.admission = environment.admission();
+    this.shard = new Shard(settings, coordination, journals, peers, environment, registry);
     ShardRanges ranges = shard.ranges();
     ShardMeters meters = shard.context().meters();
     ScheduledExecutorService scheduler = shard.scheduler();
@@ -118,7 +120,7 @@ public final class ShardServer implements AutoCloseable {
             settings.security(),
             calls,
             new Entrance(
-                AdmissionControl.ofProcess(),
+                admission,
                 registry,
                 settings.shardId(),
                 routing::findNamespace));
@@ -290,7 +292,7 @@ public final class ShardServer implements AutoCloseable {
                     .setHeapBytes(memory.usedBytes())
                     .setHeapLimitBytes(memory.limitBytes()));
     memory.problem().map(Problem.HEAP_SHORT::of).ifPresent(status::addProblems);
-    AdmissionControl.ofProcess()
+    admission
         .problem()
         .map(Problem.OVERLOADED::of)
         .ifPresent(status::addProblems);

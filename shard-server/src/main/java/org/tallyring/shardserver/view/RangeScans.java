@@ -34,7 +34,7 @@ public final class RangeScans implements AutoCloseable {
   final ScanScheduler scheduler;
   private final ThreadPoolExecutor pool;
 
-  public RangeScans(String shardId, RangeTable table, ShardRanges ranges, InstantSource clock) {
+  public RangeScans(String shardId, RangeTable table, ShardRanges ranges, InstantSource clock, Runnable onBacklog) {
     this.table = table;
     this.ranges = ranges;
     this.clock = clock;
@@ -50,7 +50,7 @@ public final class RangeScans implements AutoCloseable {
                 .setDaemon(true)
                 .build());
     pool.allowCoreThreadTimeOut(true);
-    scheduler = new ScanScheduler(pool, THREADS, System::nanoTime);
+    scheduler = new ScanScheduler(pool, THREADS, System::nanoTime, onBacklog);
   }
 
   /**

@@ -73,7 +73,7 @@ final class ScanScheduler {
       }
       Waiter next = queue.remove();
       if (nanos.getAsLong() - next.sinceNanos > BACKLOG_WAIT.toNanos()) {
-        AdmissionControl.ofProcess().scansAreBehind();
+        onBacklog.run();
       }
       pool.execute(next.start);
     }
@@ -91,8 +91,10 @@ final class ScanScheduler {
   private final LongSupplier nanos;
   private final Limit frozen = new Limit(MAX_FROZEN);
   private final Limit threads;
+  private final Runnable onBacklog;
 
-  ScanScheduler(Executor pool, int threadsPerNamespace, LongSupplier nanos) {
+  ScanScheduler(Executor pool, int threadsPerNamespace, LongSupplier nanos, Runnable onBacklog) {
+    this.onBacklog = onBacklog;
     this.pool = pool;
     this.nanos = nanos;
     threads = new Limit(threadsPerNamespace);

@@ -54,6 +54,7 @@ final class RecordRound {
 
   private final BatchRouter router;
   private final ScheduledExecutorService scheduler;
+  private final Runnable onBusyOwner;
   private final RecordCall call;
   private final ByteString session;
   private final Deadline deadline;
@@ -63,7 +64,8 @@ final class RecordRound {
   /** The parts that some attempt has counted. Written on the ranges' threads. */
   private final Set<Part> counted = ConcurrentHashMap.newKeySet();
 
-  RecordRound(BatchRouter router, ScheduledExecutorService scheduler, RecordCall call, int round) {
+  RecordRound(BatchRouter router, ScheduledExecutorService scheduler, Runnable onBusyOwner, RecordCall call, int round) {
+    this.onBusyOwner = onBusyOwner;
     this.router = router;
     this.scheduler = scheduler;
     this.call = call;
@@ -164,7 +166,7 @@ final class RecordRound {
     // The request is admitted, so a busy owner slows down this server's admissions instead.
     boolean shed = response.hasError() && LoadShedding.isCauseOf(response.getError());
     if (shed) {
-      AdmissionControl.ofProcess().rangesAreBehind();
+      onBusyOwner.run();
     }
     long delayMillis = shed ? SHED_RETRY_MILLIS : RETRY_MILLIS;
     boolean retryable =

@@ -67,6 +67,7 @@ public final class RowRecorder {
   private final NamespaceDirectory namespaces;
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
+  private final Runnable onBusyOwner;
 
   public RowRecorder(
       String clusterId,
@@ -76,7 +77,9 @@ public final class RowRecorder {
       ShardMeters meters,
       NamespaceDirectory namespaces,
       InstantSource clock,
-      ScheduledExecutorService scheduler) {
+      ScheduledExecutorService scheduler,
+      Runnable onBusyOwner) {
+    this.onBusyOwner = onBusyOwner;
     this.clusterId = clusterId;
     this.table = table;
     this.router = router;
@@ -181,7 +184,7 @@ public final class RowRecorder {
     // Only a rejection leaves rows without an outcome, so each round has fewer.
     return call.outcomes().areAllKnown()
         ? CompletableFuture.completedFuture(null)
-        : new RecordRound(router, scheduler, call, round)
+        : new RecordRound(router, scheduler, onBusyOwner, call, round)
             .send(RowBatches.of(call, table, clock.millis()))
             .thenCompose(done -> sendRounds(round + 1, call));
   }
@@ -199,7 +202,7 @@ public final class RowRecorder {
         violations.put(part.part(), violation);
       }
     }
-    RecordRound round = new RecordRound(router, scheduler, call, 0);
+    RecordRound round = new RecordRound(router, scheduler, onBusyOwner, call, 0);
     CompletableFuture<List<RangeBatch>> uncounted =
         !violations.isEmpty() && call.fingerprint() != 0
             ? round.lookUp(parts)

@@ -22,7 +22,7 @@ final class ScanSchedulerTest {
 
   private final Queue<Runnable> pool = new ArrayDeque<>();
   private long nanos;
-  private final ScanScheduler scheduler = new ScanScheduler(pool::add, 2, () -> nanos);
+  private final ScanScheduler scheduler = new ScanScheduler(pool::add, 2, () -> nanos, () -> {});
   private final CompletableFuture<Boolean> evaluated = new CompletableFuture<>();
   private int frozen;
 

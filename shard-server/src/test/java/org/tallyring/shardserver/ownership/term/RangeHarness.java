@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership.term;
 
+import org.tallyring.access.overload.AdmissionControl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -130,7 +131,7 @@ public final class RangeHarness {
         shardId,
         new RangeTable(1),
         settings,
-        new SystemEnvironment(clock, memory),
+        new SystemEnvironment(clock, memory, new AdmissionControl()),
         meters,
         leases,
         notifier,
@@ -149,7 +150,7 @@ public final class RangeHarness {
   /** The range on a shard of its own, which does all its work on one executor. */
   public static RangeHandle newRange(
       String shardId, long snapshotBytes, InstantSource clock, Executor loop, ReadLeases leases) {
-    Environment environment = new SystemEnvironment(ShardClock.trusting(clock), newMemory());
+    Environment environment = new SystemEnvironment(ShardClock.trusting(clock), newMemory(), new AdmissionControl());
     return new RangeHandle(
         RANGE,
         new ShardContext(
