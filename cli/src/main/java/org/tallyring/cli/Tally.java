@@ -43,6 +43,7 @@ import org.tallyring.cli.init.InitCommand;
 import org.tallyring.cli.namespace.KeyCommand;
 import org.tallyring.cli.namespace.MetricCommand;
 import org.tallyring.cli.namespace.NamespaceCommand;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.query.AnomaliesCommand;
 import org.tallyring.cli.query.CohortsCommand;
@@ -59,6 +60,7 @@ import org.tallyring.cli.server.AggregatorCommand;
 import org.tallyring.cli.server.BookieCommand;
 import org.tallyring.cli.server.NodeCommand;
 import org.tallyring.cli.server.Roles;
+import org.tallyring.cli.server.ServerCommand;
 import org.tallyring.cli.server.ServerRoles;
 import org.tallyring.cli.server.ShardServerCommand;
 import org.tallyring.cli.server.StandaloneCommand;
@@ -192,7 +194,7 @@ public final class Tally {
    */
   static CommandLine commandLine(Console console, Supplier<Roles> roles, String called) {
     CommandLine commandLine = new CommandLine(new Tally());
-    Map<String, Supplier<Object>> commands = commands(console, roles);
+    Map<String, Supplier<Object>> commands = commands();
     Supplier<Object> only = NEEDS_ALL_COMMANDS.contains(called) ? null : commands.get(called);
     if (only != null) {
       commandLine.addSubcommand(called, only.get());
@@ -210,12 +212,12 @@ public final class Tally {
         .setExpandAtFiles(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpLongOptionsMaxWidth(28)
-        .setExecutionStrategy(Tally::execute)
+        .setExecutionStrategy(parsed -> execute(parsed, console, roles))
         .setParameterExceptionHandler((e, arguments) -> usageError(console, e))
         .setExecutionExceptionHandler((e, command, result) -> failed(console, e));
   }
 
-  private static int execute(ParseResult parsed) {
+  private static int execute(ParseResult parsed, Console console, Supplier<Roles> roles) {
     Integer helpExitCode = CommandLine.executeHelpRequest(parsed);
     if (helpExitCode != null) {
       return helpExitCode;
@@ -225,58 +227,65 @@ public final class Tally {
     } catch (CliException e) {
       throw new ExecutionException(parsed.commandSpec().commandLine(), "invalid path", e);
     }
+    List<CommandLine> path = parsed.asCommandLineList();
+    Object called = path.get(path.size() - 1).getCommand();
+    if (called instanceof ConsoleCommand command) {
+      command.console = console;
+    } else if (called instanceof ServerCommand command) {
+      command.roles = roles.get();
+    }
     return new RunLast().execute(parsed);
   }
 
-  private static Map<String, Supplier<Object>> commands(Console console, Supplier<Roles> roles) {
+  private static Map<String, Supplier<Object>> commands() {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-    commands.put("standalone", () -> new StandaloneCommand(roles.get()));
-    commands.put("replay", () -> new ReplayCommand(console));
-    commands.put("kafka", () -> new KafkaCommand(console));
-    commands.put("record", () -> new RecordCommand(console));
-    commands.put("top", () -> new TopCommand(console).commandLine());
-    commands.put("trending", () -> new TrendingCommand(console).commandLine());
-    commands.put("anomalies", () -> new AnomaliesCommand(console).commandLine());
-    commands.put("rank", () -> new RankCommand(console).commandLine());
-    commands.put("ranking", () -> new RankingCommand(console).commandLine());
-    commands.put("total", () -> new TotalCommand(console).commandLine());
-    commands.put("count", () -> new CountCommand(console).commandLine());
-    commands.put("series", () -> new SeriesCommand(console).commandLine());
-    commands.put("cohorts", () -> new CohortsCommand(console).commandLine());
-    commands.put("funnel", () -> new FunnelCommand(console).commandLine());
-    commands.put("export", () -> new ExportCommand(console));
-    commands.put("archives", () -> ArchivesCommand.commandLine(console));
-    commands.put("namespace", () -> NamespaceCommand.commandLine(console));
-    commands.put("metric", () -> MetricCommand.commandLine(console));
-    commands.put("key", () -> KeyCommand.commandLine(console));
-    commands.put("threshold", () -> ThresholdCommand.commandLine(console));
-    commands.put("webhook", () -> WebhookCommand.commandLine(console));
-    commands.put("incidents", () -> new IncidentsCommand(console));
-    commands.put("snapshot", () -> SnapshotCommand.commandLine(console));
-    commands.put("backup", () -> new BackupCommand(console));
-    commands.put("backups", () -> BackupsCommand.commandLine(console));
-    commands.put("restore", () -> new RestoreCommand(console));
-    commands.put("status", () -> new StatusCommand(console));
-    commands.put("events", () -> new EventsCommand(console));
-    commands.put("shards", () -> new ShardsCommand(console));
-    commands.put("ranges", () -> new RangesCommand(console));
-    commands.put("usage", () -> new UsageCommand(console));
-    commands.put("drain", () -> new DrainCommand(console));
-    commands.put("bookies", () -> new BookiesCommand(console));
-    commands.put("cluster", () -> ClusterSetCommand.commandLine(console));
-    commands.put("rebalance", () -> new RebalanceCommand(console));
-    commands.put("verify", () -> new VerifyCommand(console));
-    commands.put("repair", () -> new RepairCommand(console));
-    commands.put("upgrade", () -> UpgradeCommand.commandLine(console));
-    commands.put("log", () -> new LogCommand(console));
-    commands.put("bench", () -> new BenchCommand(console));
-    commands.put("token", () -> TokenCommand.commandLine(console));
-    commands.put("init", () -> InitCommand.commandLine(console));
-    commands.put("node", () -> NodeCommand.commandLine(roles.get(), console));
-    commands.put("zookeeper", () -> new ZooKeeperCommand(roles.get()));
-    commands.put("bookie", () -> BookieCommand.commandLine(roles.get(), console));
-    commands.put("shard-server", () -> new ShardServerCommand(roles.get()));
-    commands.put("aggregator", () -> new AggregatorCommand(roles.get()));
+    commands.put("standalone", () -> new StandaloneCommand());
+    commands.put("replay", () -> new ReplayCommand());
+    commands.put("kafka", () -> new KafkaCommand());
+    commands.put("record", () -> new RecordCommand());
+    commands.put("top", () -> new TopCommand().commandLine());
+    commands.put("trending", () -> new TrendingCommand().commandLine());
+    commands.put("anomalies", () -> new AnomaliesCommand().commandLine());
+    commands.put("rank", () -> new RankCommand().commandLine());
+    commands.put("ranking", () -> new RankingCommand().commandLine());
+    commands.put("total", () -> new TotalCommand().commandLine());
+    commands.put("count", () -> new CountCommand().commandLine());
+    commands.put("series", () -> new SeriesCommand().commandLine());
+    commands.put("cohorts", () -> new CohortsCommand().commandLine());
+    commands.put("funnel", () -> new FunnelCommand().commandLine());
+    commands.put("export", () -> new ExportCommand());
+    commands.put("archives", () -> new ArchivesCommand());
+    commands.put("namespace", () -> new NamespaceCommand());
+    commands.put("metric", () -> new MetricCommand());
+    commands.put("key", () -> new KeyCommand());
+    commands.put("threshold", () -> new ThresholdCommand());
+    commands.put("webhook", () -> new WebhookCommand());
+    commands.put("incidents", () -> new IncidentsCommand());
+    commands.put("snapshot", () -> new SnapshotCommand());
+    commands.put("backup", () -> new BackupCommand());
+    commands.put("backups", () -> new BackupsCommand());
+    commands.put("restore", () -> new RestoreCommand());
+    commands.put("status", () -> new StatusCommand());
+    commands.put("events", () -> new EventsCommand());
+    commands.put("shards", () -> new ShardsCommand());
+    commands.put("ranges", () -> new RangesCommand());
+    commands.put("usage", () -> new UsageCommand());
+    commands.put("drain", () -> new DrainCommand());
+    commands.put("bookies", () -> new BookiesCommand());
+    commands.put("cluster", () -> new ClusterSetCommand.Parent());
+    commands.put("rebalance", () -> new RebalanceCommand());
+    commands.put("verify", () -> new VerifyCommand());
+    commands.put("repair", () -> new RepairCommand());
+    commands.put("upgrade", () -> new UpgradeCommand());
+    commands.put("log", () -> new LogCommand());
+    commands.put("bench", () -> new BenchCommand());
+    commands.put("token", () -> new TokenCommand());
+    commands.put("init", () -> new InitCommand());
+    commands.put("node", () -> new NodeCommand());
+    commands.put("zookeeper", () -> new ZooKeeperCommand());
+    commands.put("bookie", () -> new BookieCommand());
+    commands.put("shard-server", () -> new ShardServerCommand());
+    commands.put("aggregator", () -> new AggregatorCommand());
     commands.put("completion", () -> new CompletionCommand());
     commands.put("help", () -> new HelpCommand());
     commands.put("version", () -> new VersionCommand());

@@ -4,16 +4,14 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.audit.IncrementListing;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -38,9 +36,7 @@ import picocli.CommandLine.Option;
       "  tally events --namespace billing --key acme",
       "  tally events --kinds threshold_exceeded,window_corrected --namespace shop"
     })
-public final class EventsCommand implements Callable<Integer> {
-
-  private final Console console;
+public final class EventsCommand extends ConsoleCommand {
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
@@ -88,12 +84,8 @@ public final class EventsCommand implements Callable<Integer> {
   private volatile String token = "";
   private boolean tokenPrinted;
 
-  public EventsCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     if (increments.isRequested()) {
       if (!kinds.isEmpty() || !resume.isEmpty() || kept != 0 || sample != 0) {
         throw CliException.usage("--key cannot be used with --kinds, --resume, --kept or --sample");
@@ -103,7 +95,7 @@ public final class EventsCommand implements Callable<Integer> {
           namespace == null ? Namespaces.DEFAULT : NameArguments.checked("--namespace", namespace),
           console,
           output.format());
-      return ExitCode.DONE;
+      return;
     }
     WatchEventsRequest.Builder request =
         WatchEventsRequest.newBuilder()
@@ -125,7 +117,6 @@ public final class EventsCommand implements Callable<Integer> {
     } finally {
       printToken();
     }
-    return ExitCode.DONE;
   }
 
   private void show(EventPrinter printer, WatchEventsResponse response) {

@@ -5,7 +5,6 @@ import java.util.stream.Stream;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.ListIncidentsRequest;
@@ -25,10 +24,6 @@ public final class IncidentsCommand extends AdminCommand {
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
   @Mixin private OutputOption output = new OutputOption();
-
-  public IncidentsCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

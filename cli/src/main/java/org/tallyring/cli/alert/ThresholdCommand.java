@@ -9,14 +9,12 @@ import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.WindowOptions;
-import org.tallyring.cli.output.Console;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -24,6 +22,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "threshold",
     description = "Manages threshold rules, which fire when a count rises or drops.",
+    subcommands = {
+      ThresholdCommand.Put.class,
+      ThresholdCommand.ListAll.class,
+      ThresholdCommand.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -31,15 +34,6 @@ import picocli.CommandLine.Parameters;
       "  tally threshold list"
     })
 public final class ThresholdCommand {
-
-  private ThresholdCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new ThresholdCommand())
-        .addSubcommand(new Put(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Delete(console));
-  }
 
   @Command(
       name = "set",
@@ -51,7 +45,7 @@ public final class ThresholdCommand {
         "  tally threshold set burst --metric clicks --last 5m --limit 100 --rearm-below 50",
         "  tally threshold set stopped --metric sales --total --last 15m --below-percent 20"
       })
-  private static final class Put extends AdminCommand {
+  static final class Put extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private MetricOption metric = new MetricOption();
     @Mixin private OutputOption output = new OutputOption();
@@ -60,10 +54,6 @@ public final class ThresholdCommand {
     private String name = "";
 
     @Mixin private DefinitionOptions fields = new DefinitionOptions(RuleFields.ALL);
-
-    Put(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -101,13 +91,9 @@ public final class ThresholdCommand {
       name = "list",
       description = "Shows the rules of a namespace.",
       footer = {"", "Examples:", "  tally threshold list --namespace shop"})
-  private static final class ListAll extends AdminCommand {
+  static final class ListAll extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -120,15 +106,11 @@ public final class ThresholdCommand {
       name = "delete",
       description = "Deletes a rule.",
       footer = {"", "Examples:", "  tally threshold delete busy"})
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
 
     @Parameters(paramLabel = "NAME", description = "The rule name.")
     private String name = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

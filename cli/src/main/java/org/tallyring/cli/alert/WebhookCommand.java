@@ -9,7 +9,6 @@ import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.EventText;
@@ -20,7 +19,6 @@ import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.TestWebhookRequest;
 import org.tallyring.proto.v1.TestWebhookResponse;
 import org.tallyring.proto.v1.WebhookState;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -31,6 +29,12 @@ import picocli.CommandLine.Parameters;
     description = {
       "Manages webhooks, which send the events of threshold rules to an HTTP endpoint."
     },
+    subcommands = {
+      WebhookCommand.Put.class,
+      WebhookCommand.ListAll.class,
+      WebhookCommand.Test.class,
+      WebhookCommand.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -39,16 +43,6 @@ import picocli.CommandLine.Parameters;
       "  tally webhook list"
     })
 public final class WebhookCommand {
-
-  private WebhookCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new WebhookCommand())
-        .addSubcommand(new Put(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Test(console))
-        .addSubcommand(new Delete(console));
-  }
 
   @Command(
       name = "set",
@@ -61,7 +55,7 @@ public final class WebhookCommand {
         "Examples:",
         "  tally webhook set pager --url https://alerts.example/tallyring --rules busy,sold"
       })
-  private static final class Put extends AdminCommand {
+  static final class Put extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
@@ -76,10 +70,6 @@ public final class WebhookCommand {
         description =
             "Sign with the secret in this file: whsec_ and 24 to 64 bytes in base64. Default: the current secret, or a generated one.")
     private @Nullable Path secretFile;
-
-    Put(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -115,13 +105,9 @@ public final class WebhookCommand {
       name = "list",
       description = "Shows the webhooks of a namespace, with their delivery counts and failures.",
       footer = {"", "Examples:", "  tally webhook list --namespace shop"})
-  private static final class ListAll extends AdminCommand {
+  static final class ListAll extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -158,16 +144,12 @@ public final class WebhookCommand {
         "Exits with 1 unless the receiver returns a 2xx status within 8 s."
       },
       footer = {"", "Examples:", "  tally webhook test pager"})
-  private static final class Test extends AdminCommand {
+  static final class Test extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
-
-    Test(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -191,15 +173,11 @@ public final class WebhookCommand {
       name = "delete",
       description = "Deletes a webhook and drops its undelivered messages.",
       footer = {"", "Examples:", "  tally webhook delete pager"})
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
 
     @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -80,10 +79,6 @@ public final class LogCommand extends AdminCommand {
 
   @Option(names = "--rows", description = "Print one line per increment instead of one per batch.")
   private boolean rows;
-
-  public LogCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

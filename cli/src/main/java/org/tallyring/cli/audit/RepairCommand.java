@@ -11,7 +11,6 @@ import java.util.stream.Collectors;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
@@ -62,10 +61,6 @@ public final class RepairCommand extends AdminCommand {
   private boolean time;
 
   private record Found(int rangeId, DamagedHistory damage) {}
-
-  public RepairCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

@@ -3,11 +3,10 @@ package org.tallyring.cli.audit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.option.TaskSuccess;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -27,9 +26,7 @@ import picocli.CommandLine.Parameters;
       "The command fails if there is a mismatch or a range could not be verified."
     },
     footer = {"", "Examples:", "  tally verify", "  tally verify 3 17"})
-public final class VerifyCommand implements Callable<Integer> {
-
-  private final Console console;
+public final class VerifyCommand extends ConsoleCommand {
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
@@ -40,12 +37,8 @@ public final class VerifyCommand implements Callable<Integer> {
   private int total;
   private final TreeSet<Integer> reported = new TreeSet<>();
 
-  public VerifyCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     for (int rangeId : rangeIds) {
       if (rangeId < 0) {
         throw CliException.usage("RANGE", rangeId, "0 or more");
@@ -64,12 +57,10 @@ public final class VerifyCommand implements Callable<Integer> {
           failure -> console.note(failure.getMessage() + "; reconnecting"));
     }
     if (!printer.end(total)) {
-      return ExitCode.FAILED;
-    }
-    if (rangeIds.isEmpty()) {
+      exitCode = ExitCode.FAILED;
+    } else if (rangeIds.isEmpty()) {
       TaskSuccess.record(Task.TASK_VERIFY, server, console);
     }
-    return ExitCode.DONE;
   }
 
   private void print(VerifyRangesResponse response, VerificationPrinter printer) {

@@ -13,7 +13,6 @@ import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.TaskSuccess;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
@@ -73,10 +72,6 @@ public final class BackupCommand extends AdminCommand {
       description =
           "After an incremental backup, delete all but the newest N of this cluster. Default: delete none.")
   private @Nullable Integer keep;
-
-  public BackupCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

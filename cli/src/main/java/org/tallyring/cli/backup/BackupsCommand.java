@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
@@ -18,7 +18,6 @@ import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.internal.v1.BackupBlock;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.storage.ObjectStore;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,6 +26,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backups",
     description = "Lists, checks and prunes the backups in a directory or in S3. Needs no cluster.",
+    subcommands = {
+      BackupsCommand.ListAll.class,
+      BackupsCommand.Check.class,
+      BackupsCommand.Prune.class
+    },
     footer = {
       "",
       "Examples:",
@@ -34,15 +38,6 @@ import picocli.CommandLine.Parameters;
       "  tally backups check /backups/tallyring"
     })
 public final class BackupsCommand {
-
-  private BackupsCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new BackupsCommand())
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Check(console))
-        .addSubcommand(new Prune(console));
-  }
 
   static BackupRepository.Pruned prune(
       BackupRepository repository,
@@ -65,9 +60,7 @@ public final class BackupsCommand {
     }
   }
 
-  private abstract static class Subcommand implements Callable<Integer> {
-
-    final Console console;
+  abstract static class Subcommand extends ConsoleCommand {
 
     @Mixin OutputOption output = new OutputOption();
     @Mixin EndpointOption endpoint = new EndpointOption();
@@ -77,16 +70,12 @@ public final class BackupsCommand {
         description = "The directory or s3://BUCKET/PREFIX of `tally backup --to`.")
     String location = "";
 
-    Subcommand(Console console) {
-      this.console = console;
-    }
-
     abstract int run(ObjectStore store) throws IOException;
 
     @Override
-    public Integer call() {
+    public void run() {
       try (ObjectStore store = endpoint.store("DIR", location, console).get()) {
-        return run(store);
+        exitCode = run(store);
       } catch (IOException e) {
         throw BackupRepository.failure("use", location, e);
       }
@@ -98,11 +87,7 @@ public final class BackupsCommand {
       description =
           "Shows the incremental backups, oldest first. Their bytes include blocks that they share.",
       footer = {"", "Examples:", "  tally backups list /backups/tallyring"})
-  private static final class ListAll extends Subcommand {
-
-    ListAll(Console console) {
-      super(console);
-    }
+  static final class ListAll extends Subcommand {
 
     @Override
     int run(ObjectStore store) throws IOException {
@@ -137,7 +122,7 @@ public final class BackupsCommand {
         "Examples:",
         "  tally backups check s3://backups/tallyring --backup 2026-11-24T030000Z"
       })
-  private static final class Check extends Subcommand {
+  static final class Check extends Subcommand {
 
     @Option(
         names = "--backup",
@@ -147,10 +132,6 @@ public final class BackupsCommand {
 
     /** By block, whether it is intact. Backups share most of their blocks. */
     private final Map<BackupBlock, Boolean> checked = new ConcurrentHashMap<>();
-
-    Check(Console console) {
-      super(console);
-    }
 
     @Override
     int run(ObjectStore store) throws IOException {
@@ -209,7 +190,7 @@ public final class BackupsCommand {
       description =
           "Deletes all but the newest incremental backups of each cluster, and the blocks that those do not need. Prints the deleted backups.",
       footer = {"", "Examples:", "  tally backups prune /backups/tallyring --keep 14"})
-  private static final class Prune extends Subcommand {
+  static final class Prune extends Subcommand {
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Option(
@@ -226,10 +207,6 @@ public final class BackupsCommand {
         description =
             "Prune only the backups of this cluster, from `tally backups list`. Default: each cluster.")
     private @Nullable String cluster;
-
-    Prune(Console console) {
-      super(console);
-    }
 
     @Override
     int run(ObjectStore store) throws IOException {

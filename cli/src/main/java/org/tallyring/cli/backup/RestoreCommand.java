@@ -14,7 +14,6 @@ import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.connection.ConnectorException;
@@ -90,10 +89,6 @@ public final class RestoreCommand extends AdminCommand {
   private boolean replace;
 
   @Mixin private Confirmation confirmation = new Confirmation();
-
-  public RestoreCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

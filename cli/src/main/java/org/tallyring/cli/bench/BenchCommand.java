@@ -6,11 +6,10 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.LoginOptions;
-import org.tallyring.cli.output.Console;
 import org.tallyring.client.TallyringException;
 import org.tallyring.connection.HostPort;
 import org.tallyring.connection.Login;
@@ -48,11 +47,9 @@ import picocli.CommandLine.Spec;
       "  tally bench --secure",
       "  tally bench --server 127.0.0.1:7070 --metrics-url http://127.0.0.1:7070/metrics"
     })
-public final class BenchCommand implements Callable<Integer> {
+public final class BenchCommand extends ConsoleCommand {
 
   private static final Set<String> SCHEMES = Set.of("http", "https");
-
-  private final Console console;
 
   @Option(
       names = "--server",
@@ -82,12 +79,8 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  public BenchCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     LoadReport report;
     try {
       report = server == null ? runOnFreshCluster() : runOn(server);
@@ -98,7 +91,7 @@ public final class BenchCommand implements Callable<Integer> {
       throw CliException.failed(String.valueOf(e.getMessage()), e);
     }
     new BenchPrinter(console.out(), format).print(report, options.metrics());
-    return exitCode(report);
+    exitCode = exitCode(report);
   }
 
   private LoadReport runOnFreshCluster() throws InterruptedException {

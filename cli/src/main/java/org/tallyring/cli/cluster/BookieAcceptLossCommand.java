@@ -3,7 +3,6 @@ package org.tallyring.cli.cluster;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.AcceptBookieLossRequest;
@@ -32,10 +31,6 @@ public final class BookieAcceptLossCommand extends AdminCommand {
 
   @Parameters(paramLabel = "BOOKIE", description = "The running bookie that reports the problem.")
   private String bookie = "";
-
-  public BookieAcceptLossCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

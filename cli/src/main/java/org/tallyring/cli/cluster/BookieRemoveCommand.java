@@ -1,15 +1,13 @@
 package org.tallyring.cli.cluster;
 
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.DurationOption;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,9 +25,7 @@ import picocli.CommandLine.Parameters;
       "  tally bookie remove bookie-2",
       "TSV columns: bookie, ledgers re-replicated, ledgers left."
     })
-public final class BookieRemoveCommand implements Callable<Integer> {
-
-  private final Console console;
+public final class BookieRemoveCommand extends ConsoleCommand {
 
   @Mixin private ServerAddressOption server = new ServerAddressOption();
   @Mixin private OutputOption output = new OutputOption();
@@ -49,12 +45,8 @@ public final class BookieRemoveCommand implements Callable<Integer> {
       description = "The time to wait for re-replication. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
-  public BookieRemoveCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     Duration limit = DurationOption.parse("--timeout", timeout);
     try (ServerConnection connection = server.connection()) {
       Replication replication = new Replication(console, connection, limit);
@@ -64,7 +56,6 @@ public final class BookieRemoveCommand implements Callable<Integer> {
         print(replication.awaitRemoval(bookie), 0);
       }
     }
-    return ExitCode.DONE;
   }
 
   private void print(int copied, int left) {

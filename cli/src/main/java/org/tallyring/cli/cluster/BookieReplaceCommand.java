@@ -1,15 +1,13 @@
 package org.tallyring.cli.cluster;
 
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.DurationOption;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,9 +20,7 @@ import picocli.CommandLine.Parameters;
       "Its old disk cannot be used again."
     },
     footer = {"", "Examples:", "  tally bookie replace node-2", "TSV columns: bookie."})
-public final class BookieReplaceCommand implements Callable<Integer> {
-
-  private final Console console;
+public final class BookieReplaceCommand extends ConsoleCommand {
 
   @Mixin private ServerAddressOption server = new ServerAddressOption();
 
@@ -43,12 +39,8 @@ public final class BookieReplaceCommand implements Callable<Integer> {
           "The time to wait until the running bookies have all its entries. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
-  public BookieReplaceCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     Duration limit = DurationOption.parse("--timeout", timeout);
     try (ServerConnection connection = server.connection()) {
       new Replication(console, connection, limit).awaitReplacement(bookie);
@@ -63,6 +55,5 @@ public final class BookieReplaceCommand implements Callable<Integer> {
       listing.add(bookie);
       listing.print(output.format(), console.out());
     }
-    return ExitCode.DONE;
   }
 }

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.Bookie;
@@ -33,10 +32,6 @@ public final class BookiesCommand extends AdminCommand {
       description =
           "First wait up to this long until all stored data has all its replicas, for example after adding bookies. Needs the admin role.")
   private @Nullable String wait;
-
-  public BookiesCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

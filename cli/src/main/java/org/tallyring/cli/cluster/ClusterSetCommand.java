@@ -2,11 +2,9 @@ package org.tallyring.cli.cluster;
 
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.UpdateClusterRequest;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,8 +21,9 @@ public final class ClusterSetCommand extends AdminCommand {
   @Command(
       name = "cluster",
       description = "Changes the settings of a running cluster.",
+      subcommands = ClusterSetCommand.class,
       footer = {"", "Examples:", "  tally cluster set --replicas 5"})
-  private static final class Parent {}
+  public static final class Parent {}
 
   @Mixin private OutputOption output = new OutputOption();
 
@@ -35,15 +34,6 @@ public final class ClusterSetCommand extends AdminCommand {
       description =
           "The most replicas of an entry: 3 or 5. With five replicas and five voters, any two nodes can fail.")
   private int replicas;
-
-  private ClusterSetCommand(Console console) {
-    super(console);
-  }
-
-  /** Returns {@code tally cluster} with this subcommand. */
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new Parent()).addSubcommand(new ClusterSetCommand(console));
-  }
 
   @Override
   public void run() {

@@ -1,14 +1,12 @@
 package org.tallyring.cli.cluster;
 
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.DurationOption;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.CancelDrainRequest;
 import org.tallyring.proto.v1.DrainShardRequest;
 import picocli.CommandLine.Command;
@@ -25,9 +23,7 @@ import picocli.CommandLine.Parameters;
       "  tally drain shard-2",
       "TSV columns: shard, ranges handed off, ranges left. With --cancel: shard, whether it was draining."
     })
-public final class DrainCommand implements Callable<Integer> {
-
-  private final Console console;
+public final class DrainCommand extends ConsoleCommand {
 
   @Mixin private ServerAddressOption server = new ServerAddressOption();
   @Mixin private OutputOption output = new OutputOption();
@@ -51,16 +47,12 @@ public final class DrainCommand implements Callable<Integer> {
       description = "The time to wait for the drain. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
-  public DrainCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     try (ServerConnection connection = server.connection()) {
       if (cancel) {
         cancel(connection);
-        return ExitCode.DONE;
+        return;
       }
       RangeMoves moves =
           new RangeMoves(console, connection, DurationOption.parse("--timeout", timeout));
@@ -76,7 +68,6 @@ public final class DrainCommand implements Callable<Integer> {
         print(Math.max(left, seen), 0);
       }
     }
-    return ExitCode.DONE;
   }
 
   private void cancel(ServerConnection connection) {

@@ -3,14 +3,12 @@ package org.tallyring.cli.cluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.NodeFile;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.ServerAddressOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.DrainShardRequest;
@@ -27,12 +25,10 @@ import picocli.CommandLine.Parameters;
       "If the command is interrupted, run it again."
     },
     footer = {"", "Examples:", "  tally node remove my-cluster/node-4.conf --server 10.0.0.1:7070"})
-public final class NodeRemoveCommand implements Callable<Integer> {
+public final class NodeRemoveCommand extends ConsoleCommand {
 
   /** Data that was stored on four or more bookies has three replicas. */
   private static final int MIN_REMAINING = 3;
-
-  private final Console console;
 
   @Mixin private ServerAddressOption server = new ServerAddressOption();
 
@@ -46,12 +42,8 @@ public final class NodeRemoveCommand implements Callable<Integer> {
       description = "The time to wait for all steps. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
-  public NodeRemoveCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     Duration limit = DurationOption.parse("--timeout", timeout);
     NodeFile node = NodeFile.read(file);
     if (node.address().equals(server.address())) {
@@ -93,7 +85,6 @@ public final class NodeRemoveCommand implements Callable<Integer> {
                   + " again, with an empty disk");
     }
     console.out().flush();
-    return ExitCode.DONE;
   }
 
   private static long writableOthers(List<Bookie> bookies, NodeFile node) {

@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.Map;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -26,10 +25,6 @@ public final class RangesCommand extends AdminCommand {
   private static final String UNAVAILABLE = "UNAVAILABLE";
 
   @Mixin private OutputOption output = new OutputOption();
-
-  public RangesCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

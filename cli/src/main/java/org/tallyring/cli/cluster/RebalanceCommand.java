@@ -3,15 +3,13 @@ package org.tallyring.cli.cluster;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.DurationOption;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.RangeMove;
@@ -36,12 +34,10 @@ import picocli.CommandLine.Option;
       "TSV columns: range, from, to, reason; with --history: time, controller, ranges"
           + " moved, reason."
     })
-public final class RebalanceCommand implements Callable<Integer> {
+public final class RebalanceCommand extends ConsoleCommand {
 
   /** Each round leaves fewer ranges to move, so more rounds mean that something else moves them. */
   private static final int MAX_ROUNDS = 1_000;
-
-  private final Console console;
 
   @Mixin private ServerAddressOption server = new ServerAddressOption();
   @Mixin private OutputOption output = new OutputOption();
@@ -68,12 +64,8 @@ public final class RebalanceCommand implements Callable<Integer> {
     private boolean history;
   }
 
-  public RebalanceCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     try (ServerConnection connection = server.connection()) {
       RangeMoves moves =
           new RangeMoves(console, connection, DurationOption.parse("--timeout", timeout));
@@ -93,7 +85,6 @@ public final class RebalanceCommand implements Callable<Integer> {
         print(rebalanceUntilStable(connection, moves));
       }
     }
-    return ExitCode.DONE;
   }
 
   private List<RangeMove> rebalanceUntilStable(ServerConnection connection, RangeMoves moves) {

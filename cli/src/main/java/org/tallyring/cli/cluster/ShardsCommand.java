@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
@@ -27,10 +26,6 @@ import picocli.CommandLine.Mixin;
 public final class ShardsCommand extends AdminCommand {
 
   @Mixin private OutputOption output = new OutputOption();
-
-  public ShardsCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

@@ -5,10 +5,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
@@ -31,19 +30,13 @@ import picocli.CommandLine.Mixin;
       "Exits with 0 only if the cluster is healthy; notices do not count. TSV has only the problems."
     },
     footer = {"", "Examples:", "  tally status"})
-public final class StatusCommand implements Callable<Integer> {
-
-  private final Console console;
+public final class StatusCommand extends ConsoleCommand {
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
 
-  public StatusCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     GetStatusResponse status;
     try (ServerConnection connection = server.connection()) {
       status = connection.admin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
@@ -56,7 +49,7 @@ public final class StatusCommand implements Callable<Integer> {
               console.out(), json -> JsonLine.writeFields(json, MessageDocument.of(status)));
     }
     console.out().flush();
-    return status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;
+    exitCode = status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;
   }
 
   private static Listing problems(GetStatusResponse status) {

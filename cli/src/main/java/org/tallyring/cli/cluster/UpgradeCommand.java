@@ -2,38 +2,25 @@ package org.tallyring.cli.cluster;
 
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.UpgradeRequest;
 import org.tallyring.proto.v1.UpgradeResponse;
 import org.tallyring.shardserver.history.StorageFormat;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(
     name = "upgrade",
     description = "Holds the storage format for a rollback, or finalizes an upgrade.",
+    subcommands = {UpgradeCommand.Hold.class, UpgradeCommand.Finalize.class},
     footer = {"", "Examples:", "  tally upgrade hold", "  tally upgrade finalize"})
 public final class UpgradeCommand {
 
   private static final String COLUMNS = "TSV columns: storage format, newest format.";
 
-  private UpgradeCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new UpgradeCommand())
-        .addSubcommand(new Hold(console))
-        .addSubcommand(new Finalize(console));
-  }
-
-  private abstract static class Step extends AdminCommand {
+  abstract static class Step extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
-
-    Step(Console console) {
-      super(console);
-    }
 
     void print(UpgradeResponse response, String outcome) {
       if (output.format() == OutputFormat.TABLE) {
@@ -53,11 +40,7 @@ public final class UpgradeCommand {
         "Run it before the last old node stops. The hold lasts until `tally upgrade finalize`."
       },
       footer = {"", "Examples:", "  tally upgrade hold", COLUMNS})
-  private static final class Hold extends Step {
-    Hold(Console console) {
-      super(console);
-    }
-
+  static final class Hold extends Step {
     @Override
     public void run() {
       UpgradeResponse held =
@@ -78,11 +61,7 @@ public final class UpgradeCommand {
         "Every running node must be upgraded. No rollback is possible afterwards."
       },
       footer = {"", "Examples:", "  tally upgrade finalize", COLUMNS})
-  private static final class Finalize extends Step {
-    Finalize(Console console) {
-      super(console);
-    }
-
+  static final class Finalize extends Step {
     @Override
     public void run() {
       print(

@@ -10,7 +10,6 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
@@ -48,10 +47,6 @@ public final class UsageCommand extends AdminCommand {
       description =
           "The number of namespaces, those with the most heap or disk: 1 to 100. Default: 20.")
   private int limit = 20;
-
-  public UsageCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {

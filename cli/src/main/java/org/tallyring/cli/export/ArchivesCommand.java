@@ -5,13 +5,11 @@ import java.util.List;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ArchiveHold;
 import org.tallyring.proto.v1.HoldJournalRequest;
 import org.tallyring.proto.v1.ListHoldsRequest;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -19,16 +17,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "archives",
     description = "Lists and releases the journal holds of event archives.",
+    subcommands = {ArchivesCommand.ListHolds.class, ArchivesCommand.Release.class},
     footer = {"", "Examples:", "  tally archives list"})
 public final class ArchivesCommand {
-
-  private ArchivesCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new ArchivesCommand())
-        .addSubcommand(new ListHolds(console))
-        .addSubcommand(new Release(console));
-  }
 
   private static List<ArchiveHold> holds(AdminCommand command) {
     return command
@@ -45,13 +36,9 @@ public final class ArchivesCommand {
         "  tally archives list",
         "TSV columns: archive, namespace, held since, expires, lapsed."
       })
-  private static final class ListHolds extends AdminCommand {
+  static final class ListHolds extends AdminCommand {
 
     @Mixin private OutputOption output = new OutputOption();
-
-    ListHolds(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -77,15 +64,11 @@ public final class ArchivesCommand {
         "Its next export holds the journal again, and may find a gap."
       },
       footer = {"", "Examples:", "  tally archives release 0b7c5e0e-6a53-4c0b-9d3e-2f1f6f1c8a41"})
-  private static final class Release extends AdminCommand {
+  static final class Release extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "ID", description = "The archive, from `tally archives list`.")
     private String archive = "";
-
-    Release(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

@@ -5,17 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.option.TimeOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
@@ -56,7 +55,7 @@ import picocli.CommandLine.Spec;
       "  tally export --events --to s3://lake/events --namespace shop --follow",
       "  tally export --format postgres --to postgresql://tally@127.0.0.1/shop --follow"
     })
-public final class ExportCommand implements Callable<Integer> {
+public final class ExportCommand extends ConsoleCommand {
 
   private static final Set<String> WINDOWS = Set.of("hour", "day", "month");
   private static final List<String> RANKING_OPTIONS =
@@ -75,8 +74,6 @@ public final class ExportCommand implements Callable<Integer> {
 
   /** The time that the current window gets to finish at shutdown. */
   private static final long SHUTDOWN_GRACE_MILLIS = 10_000;
-
-  private final Console console;
 
   enum Format {
     CSV,
@@ -185,12 +182,8 @@ public final class ExportCommand implements Callable<Integer> {
       description = "Export new and corrected windows continuously, until Ctrl-C.")
   private boolean follow;
 
-  public ExportCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     for (String option : events ? RANKING_OPTIONS : ArchiveOptions.NAMES) {
       if (command.commandLine().getParseResult().hasMatchedOption(option)) {
         throw CliException.usage(
@@ -199,7 +192,7 @@ public final class ExportCommand implements Callable<Integer> {
     }
     if (events) {
       archive();
-      return ExitCode.DONE;
+      return;
     }
     if (format == null) {
       throw CliException.usage("--format", "none", "csv, jsonl, parquet or postgres; or --events");
@@ -214,7 +207,7 @@ public final class ExportCommand implements Callable<Integer> {
       } else {
         printer.print(run.once());
       }
-      return follow || printer.isComplete() ? ExitCode.DONE : ExitCode.INPUT_REJECTED;
+      exitCode = follow || printer.isComplete() ? ExitCode.DONE : ExitCode.INPUT_REJECTED;
     }
   }
 

@@ -10,14 +10,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.cli.process.StartedParts;
 import org.tallyring.client.Increment;
@@ -57,13 +56,11 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  tally kafka --bootstrap 127.0.0.1:9092 --topic clicks --key product"
     })
-public final class KafkaCommand implements Callable<Integer> {
+public final class KafkaCommand extends ConsoleCommand {
 
   private static final String FROM_RULE = "beginning, end, or a time such as 2026-12-01T00:00:00Z";
 
   private static final String GROUP_PREFIX = "tallyring.";
-
-  private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private NewMetricOptions created = new NewMetricOptions();
@@ -132,12 +129,8 @@ public final class KafkaCommand implements Callable<Integer> {
               + " 127.0.0.1:PORT/metrics. Default: 0 (off).")
   private int metricsPort;
 
-  public KafkaCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     InputColumns mapping = columns.columns(metric);
     ReplayPlan plan =
         ReplayPlan.of(mapping, timeFormat, ZoneOffset.UTC, metric, created.parse(mapping, metric));
@@ -171,7 +164,7 @@ public final class KafkaCommand implements Callable<Integer> {
               readerOptions(plan, destination));
       noteIgnoredStart(reader, settings);
       run(reader, settings.group(), parts, () -> messages.report(console::note));
-      return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
+      exitCode = rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
     } catch (KafkaException | TallyringException | IOException failure) {
       CliException error =
           CliException.failed("cannot read " + topic + ": " + failure.getMessage(), failure);

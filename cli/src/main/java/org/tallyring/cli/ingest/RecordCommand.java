@@ -9,15 +9,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.option.TimeOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
@@ -52,12 +51,10 @@ import picocli.CommandLine.Parameters;
       "  tally record sku-17 --metric purchases --event-id order-4711",
       "  tally record acme --metric calls --limit 10/1s --limit 10000/month"
     })
-public final class RecordCommand implements Callable<Integer> {
+public final class RecordCommand extends ConsoleCommand {
 
   /** The retry timeout. It exceeds the time that the cluster needs to fail over a range. */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-
-  private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -104,12 +101,8 @@ public final class RecordCommand implements Callable<Integer> {
           "A label value, for example country=DE. The metric must have the label. Repeatable.")
   private Map<String, String> labels = new TreeMap<>();
 
-  public RecordCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     if (returning != null && !returning.equals("count")) {
       throw CliException.usage("--returning", returning, "count");
     }
@@ -154,7 +147,7 @@ public final class RecordCommand implements Callable<Integer> {
               stub -> record(stub, request),
               failure -> console.note(failure.getMessage() + " (retrying)"));
       print(request, response);
-      return response.getRejected() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
+      exitCode = response.getRejected() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
     }
   }
 

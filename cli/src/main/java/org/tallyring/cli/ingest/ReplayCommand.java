@@ -10,17 +10,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.console.failure.CliException;
@@ -64,12 +63,10 @@ import picocli.CommandLine.Spec;
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
       "  tally replay --create --namespace recount s3://lake/events"
     })
-public final class ReplayCommand implements Callable<Integer> {
+public final class ReplayCommand extends ConsoleCommand {
 
   /** Moves the cursor to the start of the line and clears it, which erases the progress bar. */
   private static final String CLEAR_LINE = "\r\u001b[K";
-
-  private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -128,12 +125,8 @@ public final class ReplayCommand implements Callable<Integer> {
               + " Default: ${DEFAULT-VALUE}.")
   private String deadline = "10m";
 
-  public ReplayCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
 
     Duration limit = DurationOption.parse("--deadline", deadline);
     if (limit.isZero()) {
@@ -159,21 +152,24 @@ public final class ReplayCommand implements Callable<Integer> {
             limit,
             this::note);
     if (files.stream().anyMatch(name -> S3Location.isUrl(name) || Archive.isIn(name))) {
-      return replayArchive(target, rejections);
+      replayArchive(target, rejections);
+      return;
     }
     endpoint.requireAbsent();
     archive.requireAbsent();
     ReplayPlan plan = options.plan(archive);
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
     if (undo) {
-      return undo(plan, inputs, target);
+      undo(plan, inputs, target);
+      return;
     }
     if (confirmation.isGiven()) {
       throw CliException.usage(
           "--dry-run and --yes need --undo; --preview shows what an import would count");
     }
     if (follow) {
-      return follow(plan, rejections, target);
+      follow(plan, rejections, target);
+      return;
     }
     if (source != null && !inputs.stream().allMatch(InputFile::isRegular)) {
       note(
@@ -193,12 +189,12 @@ public final class ReplayCommand implements Callable<Integer> {
     if (totals.failure() != null && plan.again()) {
       note("to resume this import, run the command without --again");
     }
-    return report(previewResult, totals, rejections);
+    exitCode = report(previewResult, totals, rejections);
   }
 
   @SuppressWarnings(
       "ClosingStandardOutputStreams") // Closing a progress bar leaves its stream open.
-  private int replayArchive(ReplayTarget target, Rejections rejections) {
+  private void replayArchive(ReplayTarget target, Rejections rejections) {
     CommandSpec mapping = Objects.requireNonNull(command.mixins().get("options"));
     if (files.size() > 1
         || preview
@@ -227,11 +223,13 @@ public final class ReplayCommand implements Callable<Integer> {
               + ", then run the replay again",
           e);
     }
-    int exitCode = report(null, totals, rejections);
-    return exitCode == ExitCode.DONE && replay.omittedRows() ? ExitCode.INPUT_REJECTED : exitCode;
+    exitCode = report(null, totals, rejections);
+    if (exitCode == ExitCode.DONE && replay.omittedRows()) {
+      exitCode = ExitCode.INPUT_REJECTED;
+    }
   }
 
-  private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
+  private void follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
     if (source == null
         || files.size() != 1
         || files.get(0).equals("-")
@@ -254,10 +252,9 @@ public final class ReplayCommand implements Callable<Integer> {
           report(null, Replay.Totals.sum(all), rejections);
         },
         followed.end());
-    return ExitCode.DONE;
   }
 
-  private int undo(ReplayPlan plan, List<InputFile> inputs, ReplayTarget target) {
+  private void undo(ReplayPlan plan, List<InputFile> inputs, ReplayTarget target) {
     if (follow || preview || !inputs.stream().allMatch(InputFile::isRegular)) {
       throw CliException.usage(
           "--undo needs regular files, and cannot be used with --follow or --preview");
@@ -287,7 +284,6 @@ public final class ReplayCommand implements Callable<Integer> {
       case TABLE -> out.println((confirmation.isDryRun() ? "would undo " : "undone ") + undone);
     }
     out.flush();
-    return ExitCode.DONE;
   }
 
   /** Reads the files without the notes and rejected lines that their import has reported. */

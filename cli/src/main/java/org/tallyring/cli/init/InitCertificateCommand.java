@@ -5,11 +5,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,9 +23,7 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  tally init certificate my-cluster/security --hosts 10.0.0.1,10.0.0.2,10.0.0.3"
     })
-final class InitCertificateCommand implements Callable<Integer> {
-
-  private final Console console;
+final class InitCertificateCommand extends ConsoleCommand {
 
   @Parameters(
       paramLabel = "DIR",
@@ -51,12 +47,8 @@ final class InitCertificateCommand implements Callable<Integer> {
           "DNS names and IP addresses of the current certificate to omit from the new one.")
   private List<String> removed = new ArrayList<>();
 
-  InitCertificateCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     SecurityDirectory files = new SecurityDirectory(directory);
     List<String> names;
     List<String> warnings;
@@ -71,6 +63,5 @@ final class InitCertificateCommand implements Callable<Integer> {
     console.println("hosts: " + String.join(", ", names));
     warnings.forEach(warning -> console.err().println("warning: " + warning));
     console.err().flush();
-    return ExitCode.DONE;
   }
 }

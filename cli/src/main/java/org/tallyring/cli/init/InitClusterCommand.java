@@ -8,16 +8,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.OriginText;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.cli.server.ClusterSize;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.node.DataDirectory;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import picocli.CommandLine.Command;
@@ -41,7 +39,7 @@ import picocli.CommandLine.Spec;
       "  tally init cluster my-cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --data"
           + " /var/lib/tallyring"
     })
-final class InitClusterCommand implements Callable<Integer> {
+final class InitClusterCommand extends ConsoleCommand {
 
   private static final int MAX_PROCESSES_PER_ROLE = 99;
   private static final int MIN_NODES = 3;
@@ -53,8 +51,6 @@ final class InitClusterCommand implements Callable<Integer> {
   /** A host name, an IPv4 address, or an IPv6 address without brackets. */
   private static final Pattern HOST =
       Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*");
-
-  private final Console console;
 
   @Spec private CommandSpec command = CommandSpec.create();
 
@@ -173,12 +169,8 @@ final class InitClusterCommand implements Callable<Integer> {
       description = "Allowed CORS origins, comma-separated. Default: none.")
   private @Nullable String sites;
 
-  InitClusterCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     rejectTogether("--nodes", "--hosts", "--shards", "--bookies", "--aggregators");
     rejectTogether("--from-standalone", "--ranges");
     if (nodes != null) {
@@ -188,11 +180,12 @@ final class InitClusterCommand implements Callable<Integer> {
       hosts = nodes;
     }
     if (standalone == null) {
-      return write(spec(null));
+      write(spec(null));
+      return;
     }
     try (DataDirectory origin =
         DataDirectory.lockExisting(standalone.toAbsolutePath().normalize())) {
-      return write(spec(StandaloneOrigin.of(origin, directory.toAbsolutePath().normalize())));
+      write(spec(StandaloneOrigin.of(origin, directory.toAbsolutePath().normalize())));
     } catch (IOException e) {
       throw CliException.failed(
           "--from-standalone: " + (e instanceof FileSystemException ? e : e.getMessage()), e);
@@ -208,7 +201,7 @@ final class InitClusterCommand implements Callable<Integer> {
     }
   }
 
-  private int write(ClusterSpec spec) {
+  private void write(ClusterSpec spec) {
     List<PlannedProcess> processes = nodes == null ? ClusterLayout.of(spec) : NodeLayout.of(spec);
     ClusterFiles files = new ClusterFiles(directory.toAbsolutePath().normalize(), processes, spec);
     files.write();
@@ -228,7 +221,6 @@ final class InitClusterCommand implements Callable<Integer> {
     console.out().println();
     console.out().print(files.instructions());
     console.out().flush();
-    return ExitCode.DONE;
   }
 
   private ClusterSpec spec(@Nullable StandaloneOrigin origin) {

@@ -9,17 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.NodeFile;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.file.DurableFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -32,15 +30,13 @@ import picocli.CommandLine.Parameters;
       "The node gets the settings of the highest-numbered node, apart from its zone and addresses, and is not a ZooKeeper voter."
     },
     footer = {"", "Examples:", "  tally init node my-cluster --host 10.0.0.4"})
-final class InitNodeCommand implements Callable<Integer> {
+final class InitNodeCommand extends ConsoleCommand {
 
   private static final Pattern FILE_NAME = Pattern.compile("node-([0-9]{1,9})\\.conf");
 
   /** The settings that describe one machine or a voter. */
   private static final Pattern NOT_INHERITED =
       Pattern.compile(".*\\.(id|host|listen|zone|data-dir)|zookeeper\\.(servers|seed-dir)");
-
-  private final Console console;
 
   @Parameters(
       paramLabel = "DIR",
@@ -60,12 +56,8 @@ final class InitNodeCommand implements Callable<Integer> {
       description = "The new node's failure zone. Default: none.")
   private @Nullable String zone;
 
-  InitNodeCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     try {
       NavigableMap<Integer, NodeFile> nodes = nodes();
       List<String> hosts = new ArrayList<>();
@@ -93,7 +85,6 @@ final class InitNodeCommand implements Callable<Integer> {
         console.out().println(bundles.copyCommand(host));
       }
       console.println(ClusterFiles.command(directory.toAbsolutePath().normalize(), node));
-      return ExitCode.DONE;
     } catch (IOException e) {
       throw CliException.failed("cannot add a node to " + directory + ": " + e, e);
     }

@@ -5,14 +5,12 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.security.KubernetesSecret;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -33,9 +31,7 @@ import picocli.CommandLine.Parameters;
       "  tally init security my-cluster/security --hosts 10.0.0.1,10.0.0.2,10.0.0.3",
       "  tally init security /tmp/security --hosts '*.shop.svc' --kubernetes-secret shop-security"
     })
-final class InitSecurityCommand implements Callable<Integer> {
-
-  private final Console console;
+final class InitSecurityCommand extends ConsoleCommand {
 
   @Parameters(paramLabel = "DIR", description = "The security directory.")
   private Path directory = Path.of("");
@@ -58,12 +54,8 @@ final class InitSecurityCommand implements Callable<Integer> {
               + " run in a pod whose service account may get, create and update secrets.")
   private @Nullable String secret;
 
-  InitSecurityCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     List<String> warnings;
     try {
       KubernetesSecret secretStore =
@@ -87,6 +79,5 @@ final class InitSecurityCommand implements Callable<Integer> {
     warnings.forEach(warning -> console.err().println("warning: " + warning));
     console.err().flush();
     console.println(directory + (warnings.isEmpty() ? " is set up" : " is set up, with warnings"));
-    return ExitCode.DONE;
   }
 }

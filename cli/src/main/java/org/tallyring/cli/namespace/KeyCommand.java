@@ -11,13 +11,11 @@ import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,14 +24,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "key",
     description = "Deletes keys with all their counts.",
+    subcommands = KeyCommand.Delete.class,
     footer = {"", "Examples:", "  tally key delete spam.example"})
 public final class KeyCommand {
-
-  private KeyCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new KeyCommand()).addSubcommand(new Delete(console));
-  }
 
   @Command(
       name = "delete",
@@ -47,7 +40,7 @@ public final class KeyCommand {
         "  tally key delete spam.example --namespace shop",
         "  tally key delete --prefix /test/ --dry-run"
       })
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -66,10 +59,6 @@ public final class KeyCommand {
         paramLabel = "NAME",
         description = "Delete the keys from this metric only. Default: all metrics.")
     private @Nullable String metric;
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

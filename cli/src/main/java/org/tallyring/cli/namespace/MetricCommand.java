@@ -18,7 +18,6 @@ import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.SwapMetricRequest;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,6 +26,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "metric",
     description = "Creates, changes, shows and deletes metrics.",
+    subcommands = {
+      MetricCommand.Create.class,
+      MetricCommand.Swap.class,
+      MetricEdits.AddLabel.class,
+      MetricCommand.ListAll.class,
+      MetricCommand.Describe.class,
+      MetricEdits.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -36,18 +43,6 @@ import picocli.CommandLine.Parameters;
       "  tally metric list"
     })
 public final class MetricCommand {
-
-  private MetricCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new MetricCommand())
-        .addSubcommand(new Create(console))
-        .addSubcommand(new Swap(console))
-        .addSubcommand(new MetricEdits.AddLabel(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Describe(console))
-        .addSubcommand(new MetricEdits.Delete(console));
-  }
 
   @Command(
       name = "create",
@@ -59,17 +54,13 @@ public final class MetricCommand {
         "  tally metric create visitors --strategy distinct",
         "  tally metric create views --labels country,device"
       })
-  private static final class Create extends AdminCommand {
+  static final class Create extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(MetricFields.ALL);
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
-
-    Create(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -93,7 +84,7 @@ public final class MetricCommand {
         "  tally metric swap clicks --strategy morris --base 1.02",
         "  tally metric swap clicks --strategy distinct --discard-counts"
       })
-  private static final class Swap extends AdminCommand {
+  static final class Swap extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
@@ -106,10 +97,6 @@ public final class MetricCommand {
         names = "--discard-counts",
         description = "Allow a swap that cannot convert all counts. Without it, such a swap fails.")
     private boolean discardCounts;
-
-    Swap(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -141,13 +128,9 @@ public final class MetricCommand {
       name = "list",
       description = "Shows the metrics of a namespace, with their strategy and size.",
       footer = {"", "Examples:", "  tally metric list --namespace shop --output tsv"})
-  private static final class ListAll extends AdminCommand {
+  static final class ListAll extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -160,16 +143,12 @@ public final class MetricCommand {
       name = "describe",
       description = "Shows the strategy and size of one metric.",
       footer = {"", "Examples:", "  tally metric describe clicks"})
-  private static final class Describe extends AdminCommand {
+  static final class Describe extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
-
-    Describe(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

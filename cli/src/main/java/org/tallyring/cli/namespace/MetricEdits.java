@@ -7,7 +7,6 @@ import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.StoredCounts;
-import org.tallyring.cli.output.Console;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.DeleteMetricRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -34,10 +33,6 @@ final class MetricEdits {
     @Parameters(index = "1", paramLabel = "LABEL", description = "The label name.")
     private String label = "";
 
-    AddLabel(Console console) {
-      super(console);
-    }
-
     @Override
     public void run() {
       AddLabelRequest request =
@@ -62,10 +57,6 @@ final class MetricEdits {
 
     @Parameters(paramLabel = "NAME", description = "The metric.")
     private String metric = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

@@ -33,7 +33,6 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,6 +41,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "namespace",
     description = "Creates, changes, shows and deletes namespaces.",
+    subcommands = {
+      NamespaceCommand.Create.class,
+      NamespaceCommand.Set.class,
+      NamespaceCommand.ListAll.class,
+      NamespaceCommand.Describe.class,
+      NamespaceCommand.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -50,17 +56,6 @@ import picocli.CommandLine.Parameters;
       "  tally namespace list"
     })
 public final class NamespaceCommand {
-
-  private NamespaceCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new NamespaceCommand())
-        .addSubcommand(new Create(console))
-        .addSubcommand(new Set(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Describe(console))
-        .addSubcommand(new Delete(console));
-  }
 
   static void print(Console console, OutputOption output, List<NamespaceDefinition> namespaces) {
     listing(namespaces).print(output.format(), console.out());
@@ -173,7 +168,7 @@ public final class NamespaceCommand {
         "  tally namespace create shop --metrics views,purchases --lateness 5m",
         "  tally namespace create archive --retention hour=400d,day=10000d"
       })
-  private static final class Create extends AdminCommand {
+  static final class Create extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(NamespaceFields.ALL);
     @Mixin private LimitOptions limits = new LimitOptions();
@@ -195,10 +190,6 @@ public final class NamespaceCommand {
             "The time zone of its hours, days and months, such as Asia/Kolkata. It"
                 + " cannot be changed later. Default: UTC.")
     private @Nullable String timeZone;
-
-    Create(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -234,7 +225,7 @@ public final class NamespaceCommand {
         "  tally namespace set shop --max-rate 50000 --max-keys 1000000",
         "  tally namespace set shop --retention day=1000d --key-ttl 90d"
       })
-  private static final class Set extends AdminCommand {
+  static final class Set extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(NamespaceFields.ALL);
@@ -242,10 +233,6 @@ public final class NamespaceCommand {
 
     @Parameters(paramLabel = "NAME", description = "The namespace name.")
     private String name = "";
-
-    Set(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -293,12 +280,8 @@ public final class NamespaceCommand {
       name = "list",
       description = "Shows all namespaces.",
       footer = {"", "Examples:", "  tally namespace list --output tsv"})
-  private static final class ListAll extends AdminCommand {
+  static final class ListAll extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -313,7 +296,7 @@ public final class NamespaceCommand {
       name = "describe",
       description = "Shows one namespace, with its limits and their usage.",
       footer = {"", "Examples:", "  tally namespace describe shop"})
-  private static final class Describe extends AdminCommand {
+  static final class Describe extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(
@@ -322,10 +305,6 @@ public final class NamespaceCommand {
         defaultValue = Namespaces.DEFAULT,
         description = "The namespace name. Default: `${DEFAULT-VALUE}`.")
     private String name = "";
-
-    Describe(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -338,15 +317,11 @@ public final class NamespaceCommand {
       name = "delete",
       description = "Deletes a namespace and all its counts, immediately and permanently.",
       footer = {"", "Examples:", "  tally namespace delete shop"})
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The namespace name.")
     private String name = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

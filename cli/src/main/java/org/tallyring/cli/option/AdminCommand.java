@@ -1,35 +1,22 @@
 package org.tallyring.cli.option;
 
-import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import picocli.CommandLine.Mixin;
 
 /** A command that calls the admin service and prints the response. */
-public abstract class AdminCommand implements Callable<Integer> {
-
-  public final Console console;
+public abstract class AdminCommand extends ConsoleCommand {
 
   @Mixin public ServerOption server = new ServerOption();
 
   private @Nullable ServerConnection connection;
 
-  public AdminCommand(Console console) {
-    this.console = console;
-  }
-
-  /** Runs the command and prints its result. */
-  public abstract void run();
-
   @Override
   public final Integer call() {
     try {
-      run();
-      return ExitCode.DONE;
+      return super.call();
     } finally {
       if (connection != null) {
         connection.close();

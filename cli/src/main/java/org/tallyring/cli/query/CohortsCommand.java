@@ -1,6 +1,5 @@
 package org.tallyring.cli.query;
 
-import org.tallyring.cli.output.Console;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.Command;
 
@@ -13,7 +12,7 @@ import picocli.CommandLine.Command;
     footer = {"", "Examples:", "  tally cohorts --metric view --step month"})
 public final class CohortsCommand extends QueryCommand {
 
-  public CohortsCommand(Console console) {
-    super(console, QueryForm.COHORTS);
+  public CohortsCommand() {
+    super(QueryForm.COHORTS);
   }
 }

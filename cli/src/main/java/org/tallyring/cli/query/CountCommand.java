@@ -13,7 +13,6 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -68,8 +67,8 @@ public final class CountCommand extends QueryCommand {
 
   private @Nullable InputFile file;
 
-  public CountCommand(Console console) {
-    super(console, QueryForm.COUNT);
+  public CountCommand() {
+    super(QueryForm.COUNT);
   }
 
   @Override
@@ -90,7 +89,7 @@ public final class CountCommand extends QueryCommand {
             ? new Rows(connection, request)
             : new Reports(connection, request);
     List<ByteString> batch = new ArrayList<>();
-    int exitCode =
+    int readCode =
         forEachKey(
             key -> {
               batch.add(key);
@@ -102,7 +101,7 @@ public final class CountCommand extends QueryCommand {
     if (!batch.isEmpty()) {
       output.print(batch);
     }
-    return output.finish() ? exitCode : ExitCode.FAILED;
+    return output.finish() ? readCode : ExitCode.FAILED;
   }
 
   /** Passes each valid key to an action, and returns the exit code of reading them. */

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.output.Console;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
@@ -27,8 +26,8 @@ public final class FunnelCommand extends QueryCommand {
           "The steps: 2 to 8 metrics, comma-separated. Each repetition of a metric needs one more count.")
   private @Nullable String steps;
 
-  public FunnelCommand(Console console) {
-    super(console, QueryForm.FUNNEL);
+  public FunnelCommand() {
+    super(QueryForm.FUNNEL);
   }
 
   @Override

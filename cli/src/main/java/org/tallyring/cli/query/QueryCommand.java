@@ -1,11 +1,10 @@
 package org.tallyring.cli.query;
 
 import com.google.protobuf.ByteString;
-import java.util.concurrent.Callable;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -17,8 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** Parses the options of a {@link QueryForm}, runs the query and prints its result. */
-public abstract class QueryCommand implements Callable<Integer> {
-  final Console console;
+public abstract class QueryCommand extends ConsoleCommand {
   final QueryOptions options;
   private final QueryForm form;
   private final MetricOption metric = new MetricOption();
@@ -35,8 +33,7 @@ public abstract class QueryCommand implements Callable<Integer> {
               + " Default: ${DEFAULT-VALUE}.")
   ResultFormat format = ResultFormat.TABLE;
 
-  QueryCommand(Console console, QueryForm form) {
-    this.console = console;
+  QueryCommand(QueryForm form) {
     this.form = form;
     this.options = new QueryOptions(form);
   }
@@ -57,13 +54,13 @@ public abstract class QueryCommand implements Callable<Integer> {
   }
 
   @Override
-  public final Integer call() {
+  public final void run() {
     QueryRequest.Builder request = request().setNamespace(namespace.name());
     try (ServerConnection connection = server.connection()) {
       if (hasMetric()) {
         request.setMetric(metric.name(connection, request.getNamespace()));
       }
-      return run(connection, request.build());
+      exitCode = run(connection, request.build());
     }
   }
 

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.output.Console;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
@@ -35,8 +34,8 @@ public final class RankCommand extends QueryCommand {
               + ". Several keys exclude --neighbors, --by and --step.")
   private List<String> keys = List.of();
 
-  public RankCommand(Console console) {
-    super(console, QueryForm.RANK);
+  public RankCommand() {
+    super(QueryForm.RANK);
   }
 
   @Override

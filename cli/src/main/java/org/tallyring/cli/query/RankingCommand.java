@@ -1,6 +1,5 @@
 package org.tallyring.cli.query;
 
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
@@ -23,8 +22,8 @@ import picocli.CommandLine.Command;
     })
 public final class RankingCommand extends QueryCommand {
 
-  public RankingCommand(Console console) {
-    super(console, QueryForm.RANKING);
+  public RankingCommand() {
+    super(QueryForm.RANKING);
   }
 
   @Override

@@ -3,7 +3,6 @@ package org.tallyring.cli.query;
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.output.Console;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.Command;
@@ -29,8 +28,8 @@ public final class SeriesCommand extends QueryCommand {
       description = "The key. Default: the total of all keys.")
   private @Nullable String key;
 
-  public SeriesCommand(Console console) {
-    super(console, QueryForm.SERIES);
+  public SeriesCommand() {
+    super(QueryForm.SERIES);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package org.tallyring.cli.query;
 
-import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -28,8 +27,8 @@ public final class TopCommand extends QueryCommand {
       description = "Show the result again whenever it changes, until Ctrl-C.")
   private boolean watch;
 
-  public TopCommand(Console console) {
-    super(console, QueryForm.TOP);
+  public TopCommand() {
+    super(QueryForm.TOP);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package org.tallyring.cli.query;
 
-import org.tallyring.cli.output.Console;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.Command;
 
@@ -15,7 +14,7 @@ import picocli.CommandLine.Command;
     })
 public final class TotalCommand extends QueryCommand {
 
-  public TotalCommand(Console console) {
-    super(console, QueryForm.TOTAL);
+  public TotalCommand() {
+    super(QueryForm.TOTAL);
   }
 }

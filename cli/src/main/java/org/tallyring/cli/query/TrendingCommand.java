@@ -1,6 +1,5 @@
 package org.tallyring.cli.query;
 
-import org.tallyring.cli.output.Console;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.Command;
 
@@ -14,7 +13,7 @@ import picocli.CommandLine.Command;
     footer = {"", "Examples:", "  tally trending", "  tally trending --window day --order asc"})
 public final class TrendingCommand extends QueryCommand {
 
-  public TrendingCommand(Console console) {
-    super(console, QueryForm.TRENDING);
+  public TrendingCommand() {
+    super(QueryForm.TRENDING);
   }
 }

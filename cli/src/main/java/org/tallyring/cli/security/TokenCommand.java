@@ -8,18 +8,16 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.CallerLine;
 import org.tallyring.access.Grant;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,6 +30,11 @@ import picocli.CommandLine.Parameters;
       "It edits the callers file that the setting auth.callers names. Servers reload"
           + " the file within 5 s."
     },
+    subcommands = {
+      TokenCommand.Create.class,
+      TokenCommand.ListAll.class,
+      TokenCommand.Revoke.class
+    },
     footer = {
       "",
       "Examples:",
@@ -39,15 +42,6 @@ import picocli.CommandLine.Parameters;
       "  tally token revoke checkout"
     })
 public final class TokenCommand {
-
-  private TokenCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new TokenCommand())
-        .addSubcommand(new Create(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Revoke(console));
-  }
 
   /** Runs a step, and reports an invalid file, name or role as a usage error. */
   private static <T> T orUsageError(Supplier<T> step) {
@@ -82,8 +76,7 @@ public final class TokenCommand {
         "Examples:",
         "  tally token create checkout --role write:shop --role read:shop --until 2027-12-31"
       })
-  private static final class Create implements Callable<Integer> {
-    private final Console console;
+  static final class Create extends ConsoleCommand {
     @Mixin private FileOption file = new FileOption();
 
     @Parameters(
@@ -109,14 +102,10 @@ public final class TokenCommand {
                 + " Default: no expiry.")
     private @Nullable String until;
 
-    Create(Console console) {
-      this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    public void run() {
       List<Grant> grants = orUsageError(() -> Grant.parse("--role", String.join(",", roles)));
-      return orUsageError(() -> file.callers().locked(() -> create(grants)));
+      exitCode = orUsageError(() -> file.callers().locked(() -> create(grants)));
     }
 
     private int create(List<Grant> grants) {
@@ -153,17 +142,12 @@ public final class TokenCommand {
       name = "list",
       description = "Shows the callers, with their roles and expiry dates.",
       footer = {"", "Examples:", "  tally token list --file /etc/tallyring/callers"})
-  private static final class ListAll implements Callable<Integer> {
-    private final Console console;
+  static final class ListAll extends ConsoleCommand {
     @Mixin private FileOption file = new FileOption();
     @Mixin private OutputOption output = new OutputOption();
 
-    ListAll(Console console) {
-      this.console = console;
-    }
-
     @Override
-    public Integer call() {
+    public void run() {
       Listing listing = new Listing("callers", "name", "may", "shows", "until");
       for (CallerLine caller : orUsageError(() -> file.callers().read())) {
         listing.add(
@@ -173,7 +157,6 @@ public final class TokenCommand {
             caller.end() == null ? "" : caller.end().toString());
       }
       listing.print(output.format(), console.out());
-      return ExitCode.DONE;
     }
   }
 
@@ -181,20 +164,15 @@ public final class TokenCommand {
       name = "revoke",
       description = "Revokes a caller's token. Its calls in progress end within 5 s.",
       footer = {"", "Examples:", "  tally token revoke checkout"})
-  private static final class Revoke implements Callable<Integer> {
-    private final Console console;
+  static final class Revoke extends ConsoleCommand {
     @Mixin private FileOption file = new FileOption();
 
     @Parameters(paramLabel = "NAME", description = "The caller name.")
     private String name = "";
 
-    Revoke(Console console) {
-      this.console = console;
-    }
-
     @Override
-    public Integer call() {
-      return orUsageError(() -> file.callers().locked(this::revoke));
+    public void run() {
+      exitCode = orUsageError(() -> file.callers().locked(this::revoke));
     }
 
     private int revoke() {

@@ -1,8 +1,6 @@
 package org.tallyring.cli.server;
 
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.AggregatorRoleConfig;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -10,19 +8,12 @@ import picocli.CommandLine.Mixin;
     name = "aggregator",
     description = "Runs an aggregator, which merges rankings and serves queries, until Ctrl-C.",
     footer = {"", "Examples:", "  tally aggregator --config aggregator.conf"})
-public final class AggregatorCommand implements Callable<Integer> {
-
-  private final Roles roles;
+public final class AggregatorCommand extends ServerCommand {
 
   @Mixin private ConfigOption config = new ConfigOption();
 
-  public AggregatorCommand(Roles roles) {
-    this.roles = roles;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     roles.aggregator(AggregatorRoleConfig.read(config.sources()));
-    return ExitCode.DONE;
   }
 }

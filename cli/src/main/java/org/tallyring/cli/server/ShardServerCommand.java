@@ -1,8 +1,6 @@
 package org.tallyring.cli.server;
 
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.ShardConfig;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -14,19 +12,12 @@ import picocli.CommandLine.Mixin;
       "Examples:",
       "  tally shard-server --config shard-server.conf --set shard.id=shard-2 --set shard.port=7072"
     })
-public final class ShardServerCommand implements Callable<Integer> {
-
-  private final Roles roles;
+public final class ShardServerCommand extends ServerCommand {
 
   @Mixin private ConfigOption config = new ConfigOption();
 
-  public ShardServerCommand(Roles roles) {
-    this.roles = roles;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     roles.shardServer(ShardConfig.read(config.sources()));
-    return ExitCode.DONE;
   }
 }

@@ -3,12 +3,10 @@ package org.tallyring.cli.server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.OriginText;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.node.StandaloneSettings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,11 +20,9 @@ import picocli.CommandLine.Option;
       "  tally standalone --data /var/lib/tallyring --shards 4",
       "  tally standalone --demo"
     })
-public final class StandaloneCommand implements Callable<Integer> {
+public final class StandaloneCommand extends ServerCommand {
 
   private static final int MAX_PORT = 65_535 - StandaloneSettings.ZOOKEEPER_PORT_OFFSET;
-
-  private final Roles roles;
 
   @Option(
       names = "--data",
@@ -118,12 +114,8 @@ public final class StandaloneCommand implements Callable<Integer> {
               + " standalones cannot use each other's data directories.")
   private boolean demo;
 
-  public StandaloneCommand(Roles roles) {
-    this.roles = roles;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     if (port < 1 || port > MAX_PORT) {
       throw CliException.usage("--port", port, "1-" + MAX_PORT);
     }
@@ -150,7 +142,6 @@ public final class StandaloneCommand implements Callable<Integer> {
             maxExportedMetrics,
             secure,
             demo));
-    return ExitCode.DONE;
   }
 
   /** Falls back to a temporary directory for the demo, so that it runs without a writable home. */

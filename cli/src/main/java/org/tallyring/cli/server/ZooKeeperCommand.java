@@ -1,8 +1,6 @@
 package org.tallyring.cli.server;
 
-import java.util.concurrent.Callable;
 import org.tallyring.cli.config.ZooKeeperConfig;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -10,19 +8,12 @@ import picocli.CommandLine.Mixin;
     name = "zookeeper",
     description = "Runs a ZooKeeper server, single or in an ensemble, until Ctrl-C.",
     footer = {"", "Examples:", "  tally zookeeper --config zookeeper.conf"})
-public final class ZooKeeperCommand implements Callable<Integer> {
-
-  private final Roles roles;
+public final class ZooKeeperCommand extends ServerCommand {
 
   @Mixin private ConfigOption config = new ConfigOption();
 
-  public ZooKeeperCommand(Roles roles) {
-    this.roles = roles;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     roles.zooKeeper(ZooKeeperConfig.read(config.sources()));
-    return ExitCode.DONE;
   }
 }

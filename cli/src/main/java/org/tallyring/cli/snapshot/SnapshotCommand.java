@@ -22,7 +22,6 @@ import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.topology.name.NameRules;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,6 +31,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "snapshot",
     description = "Creates, lists, exports, restores and deletes named snapshots of namespaces.",
+    subcommands = {
+      SnapshotCommand.Create.class,
+      SnapshotCommand.ListAll.class,
+      SnapshotCommand.Export.class,
+      SnapshotCommand.Restore.class,
+      SnapshotCommand.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -40,8 +46,6 @@ import picocli.CommandLine.Parameters;
       "  tally snapshot restore ./shop.tally --namespace shop-then"
     })
 public final class SnapshotCommand {
-
-  private SnapshotCommand() {}
 
   /** Validates {@code NAME} or {@code NAMESPACE:NAME}. */
   private static String reference(String text) {
@@ -56,15 +60,6 @@ public final class SnapshotCommand {
       throw CliException.failed(
           "snapshot " + text + " does not exist; list snapshots with `tally snapshot list`");
     }
-  }
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new SnapshotCommand())
-        .addSubcommand(new Create(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Export(console))
-        .addSubcommand(new Restore(console))
-        .addSubcommand(new Delete(console));
   }
 
   private static void print(Console console, OutputOption output, List<SnapshotInfo> snapshots) {
@@ -91,16 +86,12 @@ public final class SnapshotCommand {
         "Each range is captured at one position of its journal."
       },
       footer = {"", "Examples:", "  tally snapshot create monday --namespace shop"})
-  private static final class Create extends AdminCommand {
+  static final class Create extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
-
-    Create(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -117,12 +108,8 @@ public final class SnapshotCommand {
       description =
           "Shows all named snapshots. An incomplete one was interrupted or is in progress.",
       footer = {"", "Examples:", "  tally snapshot list --output tsv"})
-  private static final class ListAll extends AdminCommand {
+  static final class ListAll extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -134,7 +121,7 @@ public final class SnapshotCommand {
       name = "export",
       description = "Writes a snapshot to a file with checksums, which any cluster can restore.",
       footer = {"", "Examples:", "  tally snapshot export monday --to monday.tally"})
-  private static final class Export extends AdminCommand {
+  static final class Export extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
@@ -146,10 +133,6 @@ public final class SnapshotCommand {
         required = true,
         description = "The output file; must not exist.")
     private Path to = Path.of("");
-
-    Export(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -182,7 +165,7 @@ public final class SnapshotCommand {
         "  tally snapshot restore monday --replace",
         "  tally snapshot restore monday.tally --namespace shop-on-monday"
       })
-  private static final class Restore extends AdminCommand {
+  static final class Restore extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private OutputOption output = new OutputOption();
 
@@ -207,10 +190,6 @@ public final class SnapshotCommand {
         description =
             "Omit the webhooks of a file, so that a copy sends no alerts to the original's receivers.")
     private boolean withoutWebhooks;
-
-    Restore(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -295,15 +274,11 @@ public final class SnapshotCommand {
       description =
           "Deletes a named snapshot. Namespaces that were restored from it are not affected.",
       footer = {"", "Examples:", "  tally snapshot delete monday"})
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

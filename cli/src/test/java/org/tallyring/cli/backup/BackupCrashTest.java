@@ -25,13 +25,13 @@ import picocli.CommandLine;
 final class BackupCrashTest {
 
   private final PrintWriter silent = new PrintWriter(Writer.nullWriter());
-  private final BackupCommand command =
-      new BackupCommand(new Console(InputStream.nullInputStream(), silent, silent, Terminal.NONE));
+  private final BackupCommand command = new BackupCommand();
   private final CommandLine parser =
       new CommandLine(command).setCaseInsensitiveEnumValuesAllowed(true);
 
   @Test
   void aCompleteBackupRemainsAndARerunCleansUp(@TempDir Path directory) throws IOException {
+    command.console = new Console(InputStream.nullInputStream(), silent, silent, Terminal.NONE);
     try (FakeBackupSource source = new FakeBackupSource()) {
       CrashPoint.forEach(crash -> check(crash, source, Files.createTempDirectory(directory, "")));
     } finally {
