@@ -1,9 +1,9 @@
 package org.tallyring.cli.alert;
 
-import com.google.common.base.Joiner;
 import java.util.Map;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.LineCells;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.event.EventText;
@@ -12,8 +12,6 @@ import org.tallyring.proto.v1.EventGap;
 
 /** Prints each event on its own line, and flushes after each. */
 final class EventPrinter {
-
-  private static final String EMPTY_CELL = "-";
 
   private final Console console;
   private final OutputFormat format;
@@ -34,7 +32,7 @@ final class EventPrinter {
               + gap.getRangeId());
       return;
     }
-    printJson(EventText.fields(gap));
+    JsonLine.print(console.out(), EventText.fields(gap));
   }
 
   void print(Event event) {
@@ -51,9 +49,9 @@ final class EventPrinter {
                           "%-24s  %-18s  %s  %s  %s",
                           time,
                           EventText.name(event.getKind()),
-                          scope(event),
-                          orDash(key),
-                          formatDetails(details))));
+                          LineCells.scope(event.getNamespace(), event.getMetric()),
+                          LineCells.orDash(key),
+                          LineCells.details(details))));
       case TSV ->
           console
               .out()
@@ -67,33 +65,9 @@ final class EventPrinter {
                       event.getNamespace(),
                       event.getMetric(),
                       key,
-                      formatDetails(details)));
-      case JSON -> printJson(EventText.fields(event));
+                      LineCells.details(details)));
+      case JSON -> JsonLine.print(console.out(), EventText.fields(event));
     }
     console.out().flush();
-  }
-
-  private void printJson(Map<String, Object> fields) {
-    JsonLine.print(
-        console.out(),
-        json -> {
-          for (Map.Entry<String, Object> field : fields.entrySet()) {
-            json.writeObjectField(field.getKey(), field.getValue());
-          }
-        });
-  }
-
-  private static String scope(Event event) {
-    return event.getMetric().isEmpty()
-        ? event.getNamespace()
-        : event.getNamespace() + "/" + event.getMetric();
-  }
-
-  private static String orDash(String text) {
-    return text.isEmpty() ? EMPTY_CELL : text;
-  }
-
-  private static String formatDetails(Map<String, Object> details) {
-    return Joiner.on(" ").withKeyValueSeparator("=").join(details);
   }
 }

@@ -6,11 +6,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.audit.IncrementListing;
-import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
-import org.tallyring.connection.ServerConnection;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
@@ -36,10 +33,8 @@ import picocli.CommandLine.Option;
       "  tally events --namespace billing --key acme",
       "  tally events --kinds threshold_exceeded,window_corrected --namespace shop"
     })
-public final class EventsCommand extends ConsoleCommand {
+public final class EventsCommand extends ReportCommand {
 
-  @Mixin private ServerOption server = new ServerOption();
-  @Mixin private OutputOption output = new OutputOption();
   @Mixin private IncrementListing increments = new IncrementListing();
 
   @Option(
@@ -91,10 +86,8 @@ public final class EventsCommand extends ConsoleCommand {
         throw CliException.usage("--key cannot be used with --kinds, --resume, --kept or --sample");
       }
       increments.print(
-          server,
-          namespace == null ? Namespaces.DEFAULT : NameArguments.checked("--namespace", namespace),
-          console,
-          output.format());
+          this,
+          namespace == null ? Namespaces.DEFAULT : NameArguments.checked("--namespace", namespace));
       return;
     }
     WatchEventsRequest.Builder request =
@@ -107,13 +100,15 @@ public final class EventsCommand extends ConsoleCommand {
     Thread shutdownHook = new Thread(this::printToken, "print-token");
     Runtime.getRuntime().addShutdownHook(shutdownHook);
     EventPrinter printer = new EventPrinter(console, output.format());
-    try (ServerConnection connection = server.connection()) {
-      connection.follow(
-          () ->
-              AdminServiceGrpc.newBlockingStub(connection.channel())
-                  .watchEvents(request.setResumeToken(token).build()),
-          response -> show(printer, response),
-          failure -> console.note("lost the connection to " + server.address() + "; reconnecting"));
+    try {
+      connection()
+          .follow(
+              () ->
+                  AdminServiceGrpc.newBlockingStub(connection().channel())
+                      .watchEvents(request.setResumeToken(token).build()),
+              response -> show(printer, response),
+              failure ->
+                  console.note("lost the connection to " + server.address() + "; reconnecting"));
     } finally {
       printToken();
     }

@@ -2,9 +2,8 @@ package org.tallyring.cli.alert;
 
 import java.util.Map;
 import java.util.stream.Stream;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.ListIncidentsRequest;
@@ -20,10 +19,9 @@ import picocli.CommandLine.Mixin;
       "A --limit on keys appears only with --recovery."
     },
     footer = {"", "Examples:", "  tally incidents --namespace shop"})
-public final class IncidentsCommand extends AdminCommand {
+public final class IncidentsCommand extends ReportCommand {
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
-  @Mixin private OutputOption output = new OutputOption();
 
   @Override
   public void run() {
@@ -37,7 +35,7 @@ public final class IncidentsCommand extends AdminCommand {
       listing.add(
           Stream.of(columns).map(column -> fields.getOrDefault(column, Listing.UNKNOWN)).toArray());
     }
-    listing.print(output.format(), console.out());
+    print(listing);
     if (response.getOmitted() > 0) {
       console.note(response.getOmitted() + " older incidents are omitted");
     }

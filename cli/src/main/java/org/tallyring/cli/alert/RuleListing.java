@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.event.RuleFields;
@@ -17,12 +15,12 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 
-/** Prints the threshold rules of a namespace. */
+/** Lists the threshold rules of a namespace. */
 final class RuleListing {
 
   private RuleListing() {}
 
-  static void print(Console console, OutputOption output, NamespaceDefinition namespace) {
+  static Listing of(NamespaceDefinition namespace, OutputFormat format) {
     List<Map<String, Object>> rows =
         namespace.getRulesList().stream()
             .map(rule -> cells(rule, Namespaces.scale(namespace, rule.getMetric())))
@@ -42,7 +40,7 @@ final class RuleListing {
             "weeks",
             "recovery",
             "max_age")
-        .limit(output.format() == OutputFormat.TSV ? 1 : Long.MAX_VALUE)
+        .limit(format == OutputFormat.TSV ? 1 : Long.MAX_VALUE)
         .filter(
             column ->
                 rows.stream()
@@ -55,7 +53,7 @@ final class RuleListing {
                 columns.stream()
                     .map(column -> row.getOrDefault(column, Listing.UNKNOWN))
                     .toArray()));
-    listing.print(output.format(), console.out());
+    return listing;
   }
 
   /** Adds the defaults that the fields omit, and shows a span in the column of the window. */

@@ -7,7 +7,7 @@ import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
@@ -45,10 +45,9 @@ public final class ThresholdCommand {
         "  tally threshold set burst --metric clicks --last 5m --limit 100 --rearm-below 50",
         "  tally threshold set stopped --metric sales --total --last 15m --below-percent 20"
       })
-  static final class Put extends AdminCommand {
+  static final class Put extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private MetricOption metric = new MetricOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The rule name.")
     private String name = "";
@@ -66,8 +65,9 @@ public final class ThresholdCommand {
       RuleFields.parseCounts(fields, rule, scale);
       SetThresholdRequest request =
           SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
-      RuleListing.print(
-          console, output, callAdmin(stub -> stub.setThreshold(request)).getNamespace());
+      print(
+          RuleListing.of(
+              callAdmin(stub -> stub.setThreshold(request)).getNamespace(), output.format()));
     }
 
     private void checkBeforeConnecting() {
@@ -91,14 +91,13 @@ public final class ThresholdCommand {
       name = "list",
       description = "Shows the rules of a namespace.",
       footer = {"", "Examples:", "  tally threshold list --namespace shop"})
-  static final class ListAll extends AdminCommand {
+  static final class ListAll extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Override
     public void run() {
       String name = namespace.name();
-      RuleListing.print(console, output, connection().namespace(name));
+      print(RuleListing.of(connection().namespace(name), output.format()));
     }
   }
 

@@ -8,7 +8,7 @@ import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.EventText;
@@ -55,9 +55,8 @@ public final class WebhookCommand {
         "Examples:",
         "  tally webhook set pager --url https://alerts.example/tallyring --rules busy,sold"
       })
-  static final class Put extends AdminCommand {
+  static final class Put extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
@@ -80,9 +79,9 @@ public final class WebhookCommand {
               .build();
       String secret = callAdmin(stub -> stub.setWebhook(request)).getSecret();
 
-      Listing listing = new Listing("webhooks", "name", "url", "secret");
-      listing.add(name, request.getWebhook().getUrl(), secret);
-      listing.print(output.format(), console.out());
+      print(
+          new Listing("webhooks", "name", "url", "secret")
+              .add(name, request.getWebhook().getUrl(), secret));
     }
 
     private String suppliedSecret() {
@@ -105,9 +104,8 @@ public final class WebhookCommand {
       name = "list",
       description = "Shows the webhooks of a namespace, with their delivery counts and failures.",
       footer = {"", "Examples:", "  tally webhook list --namespace shop"})
-  static final class ListAll extends AdminCommand {
+  static final class ListAll extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Override
     public void run() {
@@ -133,7 +131,7 @@ public final class WebhookCommand {
             state.getFailingSinceMillis() == 0 ? "" : EventText.time(state.getFailingSinceMillis()),
             state.getFailure());
       }
-      listing.print(output.format(), console.out());
+      print(listing);
     }
   }
 
@@ -144,9 +142,8 @@ public final class WebhookCommand {
         "Exits with 1 unless the receiver returns a 2xx status within 8 s."
       },
       footer = {"", "Examples:", "  tally webhook test pager"})
-  static final class Test extends AdminCommand {
+  static final class Test extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
@@ -159,9 +156,9 @@ public final class WebhookCommand {
               .setName(NameArguments.checked("name", name))
               .build();
       TestWebhookResponse response = callAdmin(stub -> stub.testWebhook(request));
-      Listing listing = new Listing("webhooks", "name", "delivered", "failure");
-      listing.add(name, response.getDelivered(), response.getFailure());
-      listing.print(output.format(), console.out());
+      print(
+          new Listing("webhooks", "name", "delivered", "failure")
+              .add(name, response.getDelivered(), response.getFailure()));
       if (!response.getDelivered()) {
         throw CliException.failed(
             "the test message was not delivered. Check the receiver, and its URL in `tally webhook list`");

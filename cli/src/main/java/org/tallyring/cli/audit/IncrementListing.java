@@ -8,12 +8,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.CountedIncrement;
 import org.tallyring.proto.v1.ListIncrementsRequest;
@@ -69,7 +68,8 @@ public final class IncrementListing {
   }
 
   /** Prints the next page that has rows. */
-  public void print(ServerOption server, String namespace, Console console, OutputFormat format) {
+  public void print(ReportCommand command, String namespace) {
+    Console console = command.console;
     ListIncrementsRequest.Builder request =
         ListIncrementsRequest.newBuilder()
             .setNamespace(namespace)
@@ -80,15 +80,12 @@ public final class IncrementListing {
       request.setPageSize(pageSize);
     }
     ListIncrementsResponse page;
-    try (ServerConnection connection = server.connection()) {
-      do {
-        page = connection.admin(admin -> admin.listIncrements(request.build()));
-        request.setPageToken(page.getNextPageToken());
-      } while (page.getIncrementsCount() == 0 && !page.getNextPageToken().isEmpty());
-    }
-    if (format == OutputFormat.JSON) {
-      Map<String, @Nullable Object> document = IncrementsDocument.of(request.build(), page);
-      JsonLine.print(console.out(), json -> JsonLine.writeFields(json, document));
+    do {
+      page = command.callAdmin(admin -> admin.listIncrements(request.build()));
+      request.setPageToken(page.getNextPageToken());
+    } while (page.getIncrementsCount() == 0 && !page.getNextPageToken().isEmpty());
+    if (command.output.format() == OutputFormat.JSON) {
+      JsonLine.print(console.out(), IncrementsDocument.of(request.build(), page));
       return;
     }
     Listing listing = new Listing("items", COLUMNS.toArray(String[]::new));
@@ -99,7 +96,7 @@ public final class IncrementListing {
           Joiner.on(",").withKeyValueSeparator("=").join(new TreeMap<>(increment.getLabelsMap())));
       listing.add(COLUMNS.stream().map(column -> fields.getOrDefault(column, "")).toArray());
     }
-    listing.print(format, console.out());
+    command.print(listing);
     console.note(IncrementsDocument.reach(page));
     if (!page.getNextPageToken().isEmpty()) {
       console.note("for earlier increments, add --page-token " + page.getNextPageToken());

@@ -6,9 +6,8 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -18,7 +17,6 @@ import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -34,12 +32,10 @@ import picocli.CommandLine.Parameters;
       "  tally log 17 --namespace shop --rows --output tsv",
       "  tally log 17 --from 4:120 --limit 10"
     })
-public final class LogCommand extends AdminCommand {
+public final class LogCommand extends ReportCommand {
 
   private static final Pattern POSITION =
       Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
-
-  @Mixin private OutputOption output = new OutputOption();
 
   @Parameters(
       paramLabel = "RANGE",

@@ -1,6 +1,5 @@
 package org.tallyring.cli.audit;
 
-import com.google.common.base.Joiner;
 import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
@@ -14,6 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.LineCells;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.event.EventText;
@@ -28,8 +28,6 @@ import org.tallyring.proto.v1.RecordBatch;
 
 /** Prints journal entries as they arrive, one line per batch, increment or other record. */
 final class LogPrinter {
-
-  private static final String PLACEHOLDER = "-";
 
   /** The level of detail. */
   enum Detail {
@@ -103,8 +101,7 @@ final class LogPrinter {
                   "",
                   ImmutableMap.of(
                       "session",
-                      HexFormat.of()
-                          .formatHex(entry.getBatchRejected().getSessionId().toByteArray()),
+                      hex(entry.getBatchRejected().getSessionId()),
                       "sequence",
                       entry.getBatchRejected().getSequence())));
       case HISTORY_DISCARDED ->
@@ -300,12 +297,12 @@ final class LogPrinter {
                       String.format(
                           "%-8s  %-24s  %-12s  %-17s  %s  %s  %s",
                           position,
-                          orPlaceholder(line.time()),
+                          LineCells.orDash(line.time()),
                           entry.getOwner() + "@" + entry.getEpoch(),
                           line.kind(),
-                          orPlaceholder(scope(line)),
-                          orPlaceholder(line.key()),
-                          formatDetails(line.details()))));
+                          LineCells.orDash(LineCells.scope(line.namespace(), line.metric())),
+                          LineCells.orDash(line.key()),
+                          LineCells.details(line.details()))));
       case TSV ->
           console
               .out()
@@ -320,39 +317,26 @@ final class LogPrinter {
                       line.namespace(),
                       line.metric(),
                       line.key(),
-                      formatDetails(line.details())));
-      case JSON ->
-          JsonLine.print(
-              console.out(),
-              json -> {
-                json.writeStringField("place", position);
-                json.writeStringField("kind", line.kind());
-                json.writeStringField("owner", entry.getOwner());
-                json.writeNumberField("epoch", entry.getEpoch());
-                Map<String, Object> fields = new LinkedHashMap<>();
-                fields.put("accepted_at", line.time());
-                fields.put("namespace", line.namespace());
-                fields.put("metric", line.metric());
-                fields.put("key", line.key());
-                fields.values().removeIf(""::equals);
-                fields.putAll(line.details());
-                for (Map.Entry<String, Object> field : fields.entrySet()) {
-                  json.writeObjectField(field.getKey(), field.getValue());
-                }
-              });
+                      LineCells.details(line.details())));
+      case JSON -> {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("accepted_at", line.time());
+        fields.put("namespace", line.namespace());
+        fields.put("metric", line.metric());
+        fields.put("key", line.key());
+        fields.values().removeIf(""::equals);
+        fields.putAll(line.details());
+        JsonLine.print(
+            console.out(),
+            json -> {
+              json.writeStringField("place", position);
+              json.writeStringField("kind", line.kind());
+              json.writeStringField("owner", entry.getOwner());
+              json.writeNumberField("epoch", entry.getEpoch());
+              JsonLine.writeFields(json, fields);
+            });
+      }
     }
-  }
-
-  private static String scope(Line line) {
-    return line.metric().isEmpty() ? line.namespace() : line.namespace() + "/" + line.metric();
-  }
-
-  private static String orPlaceholder(String text) {
-    return text.isEmpty() ? PLACEHOLDER : text;
-  }
-
-  private static String formatDetails(Map<String, Object> details) {
-    return Joiner.on(" ").withKeyValueSeparator("=").join(details);
   }
 
   private static String hex(ByteString bytes) {

@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
@@ -40,9 +39,8 @@ import picocli.CommandLine.Parameters;
       "  tally repair 3 --discard 1742",
       "  tally repair --time --dry-run"
     })
-public final class RepairCommand extends AdminCommand {
+public final class RepairCommand extends ReportCommand {
 
-  @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
 
   @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The range ids. Default: all.")
@@ -104,8 +102,7 @@ public final class RepairCommand extends AdminCommand {
   private List<Found> repair(boolean discarding) {
     Set<Found> found = new LinkedHashSet<>();
     ServerConnection connection = connection();
-    try (TaskProgress progress =
-        TaskProgress.of("repair", "ranges", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress("repair", "ranges")) {
       List<Integer> ranges = rangeIds.isEmpty() ? LogCommand.allRanges(connection) : rangeIds;
       for (int i = 0; i < ranges.size(); i++) {
         RepairHistoryRequest request =
@@ -155,7 +152,7 @@ public final class RepairCommand extends AdminCommand {
           damage.getProblem());
     }
     if (!found.isEmpty() || output.format() != OutputFormat.TABLE) {
-      listing.print(output.format(), console.out());
+      print(listing);
     }
     console.out().flush();
     console.note((discarded ? "discarded: " : "unreadable: ") + found.size());

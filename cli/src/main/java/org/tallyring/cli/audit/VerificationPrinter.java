@@ -3,7 +3,6 @@ package org.tallyring.cli.audit;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.HexFormat;
-import java.util.Locale;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
@@ -12,6 +11,7 @@ import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.Mismatch;
 import org.tallyring.proto.v1.RangeVerification;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Windows;
 
 /** Accumulates the results of ranges, then prints the mismatches and a summary line. */
 final class VerificationPrinter {
@@ -78,7 +78,7 @@ final class VerificationPrinter {
         mismatch.getNamespace(),
         mismatch.getMetric(),
         text(mismatch),
-        hasWindow ? nameOf(mismatch.getWindow()) : "",
+        hasWindow ? Windows.name(mismatch.getWindow()) : "",
         hasStart ? Instant.ofEpochMilli(mismatch.getStartMillis()).toString() : "",
         mismatch.getStored(),
         mismatch.getReplayed());
@@ -97,10 +97,6 @@ final class VerificationPrinter {
         + ":"
         + position.getEntry()
         + (position.getPart() == 0 ? "" : "." + position.getPart());
-  }
-
-  private static String nameOf(Window window) {
-    return window.name().substring("WINDOW_".length()).toLowerCase(Locale.ROOT);
   }
 
   /**

@@ -3,11 +3,7 @@ package org.tallyring.cli.audit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import org.tallyring.cli.option.ConsoleCommand;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.option.TaskSuccess;
-import org.tallyring.connection.ServerConnection;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
@@ -16,7 +12,6 @@ import org.tallyring.proto.v1.Task;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -26,10 +21,7 @@ import picocli.CommandLine.Parameters;
       "The command fails if there is a mismatch or a range could not be verified."
     },
     footer = {"", "Examples:", "  tally verify", "  tally verify 3 17"})
-public final class VerifyCommand extends ConsoleCommand {
-
-  @Mixin private ServerOption server = new ServerOption();
-  @Mixin private OutputOption output = new OutputOption();
+public final class VerifyCommand extends ReportCommand {
 
   @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The range ids. Default: all.")
   private List<Integer> rangeIds = new ArrayList<>();
@@ -45,21 +37,22 @@ public final class VerifyCommand extends ConsoleCommand {
       }
     }
     VerificationPrinter printer = new VerificationPrinter(console, output.format());
-    try (ServerConnection connection = server.connection();
-        TaskProgress progress =
-            TaskProgress.of("verify", "ranges", console.terminal().err(), System.err)) {
-      connection.follow(
-          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).verifyRanges(nextRequest()),
-          response -> {
-            print(response, printer);
-            progress.at(reported.size(), total);
-          },
-          failure -> console.note(failure.getMessage() + "; reconnecting"));
+    try (TaskProgress progress = console.progress("verify", "ranges")) {
+      connection()
+          .follow(
+              () ->
+                  AdminServiceGrpc.newBlockingStub(connection().channel())
+                      .verifyRanges(nextRequest()),
+              response -> {
+                print(response, printer);
+                progress.at(reported.size(), total);
+              },
+              failure -> console.note(failure.getMessage() + "; reconnecting"));
     }
     if (!printer.end(total)) {
       exitCode = ExitCode.FAILED;
     } else if (rangeIds.isEmpty()) {
-      TaskSuccess.record(Task.TASK_VERIFY, server, console);
+      recordSuccess(Task.TASK_VERIFY);
     }
   }
 

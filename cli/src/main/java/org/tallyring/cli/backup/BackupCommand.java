@@ -9,10 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.EndpointOption;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.TaskSuccess;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
@@ -45,11 +43,10 @@ import picocli.CommandLine.Option;
       "  tally backup --to /backups/tallyring --incremental --keep 14",
       "  tally backup --to s3://backups/tallyring --endpoint https://s3.example:9000"
     })
-public final class BackupCommand extends AdminCommand {
+public final class BackupCommand extends ReportCommand {
 
   private static final int MAX_ATTEMPTS = 3;
 
-  @Mixin private OutputOption output = new OutputOption();
   @Mixin private EndpointOption endpoint = new EndpointOption();
 
   @Option(
@@ -176,8 +173,8 @@ public final class BackupCommand extends AdminCommand {
   }
 
   private void complete(Listing listing) {
-    listing.print(output.format(), console.out());
-    TaskSuccess.record(Task.TASK_BACKUP, server, console);
+    print(listing);
+    recordSuccess(Task.TASK_BACKUP);
   }
 
   private List<NamespaceDefinition> namespaces() {

@@ -160,8 +160,7 @@ public final class BackupsCommand {
         console.note(String.valueOf(e.getMessage()));
         return false;
       }
-      try (TaskProgress progress =
-          TaskProgress.of(id, "blocks", console.terminal().err(), System.err)) {
+      try (TaskProgress progress = console.progress(id, "blocks")) {
         Workers.forEach(
             blocks.size(),
             i -> progress.at(i, blocks.size()),

@@ -85,7 +85,7 @@ final class IncrementalBackup {
     List<String> own = repository.idsByCluster(console::note).get(topology.getClusterId());
     if (own != null) {
       List<BackedUpFile> files = repository.read(own.get(own.size() - 1)).getFilesList();
-      try (TaskProgress progress = progress("check", "files")) {
+      try (TaskProgress progress = console.progress("check", "files")) {
         Workers.forEach(
             files.size(), i -> progress.at(i, files.size()), i -> reuseIfIntact(files.get(i)));
       }
@@ -115,7 +115,7 @@ final class IncrementalBackup {
       throws IOException {
     List<RangeCopy> ranges =
         IntStream.range(0, rangeCount).mapToObj(rangeId -> new RangeCopy(rangeId, batch)).toList();
-    try (TaskProgress progress = progress("backup", "ranges")) {
+    try (TaskProgress progress = console.progress("backup", "ranges")) {
       AtomicInteger copied = new AtomicInteger();
       Workers.forEach(
           rangeCount,
@@ -143,10 +143,6 @@ final class IncrementalBackup {
         manifest.setAbsoluteSum(Math.max(manifest.getAbsoluteSum(), part.absoluteSum()));
       }
     }
-  }
-
-  private TaskProgress progress(String task, String unit) {
-    return TaskProgress.of(task, unit, console.terminal().err(), System.err);
   }
 
   private BackedUpNamespace.Builder join(

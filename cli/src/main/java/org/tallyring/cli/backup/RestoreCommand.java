@@ -10,10 +10,9 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.EndpointOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.connection.ConnectorException;
@@ -46,9 +45,7 @@ import picocli.CommandLine.Parameters;
       "  tally restore /backups/monday --namespace shop --replace",
       "  tally restore /backups/monday --server staging:7070 --without-webhooks"
     })
-public final class RestoreCommand extends AdminCommand {
-
-  @Mixin private OutputOption output = new OutputOption();
+public final class RestoreCommand extends ReportCommand {
 
   @Mixin private EndpointOption endpoint = new EndpointOption();
 
@@ -178,7 +175,7 @@ public final class RestoreCommand extends AdminCommand {
       NamespaceDefinition restored = saved.get(i).definition();
       listing.add(restored.getName(), keys[i], restored.getWebhooksCount());
     }
-    listing.print(output.format(), console.out());
+    print(listing);
   }
 
   /** Runs the tasks of consecutive small namespaces in parallel, and that of a large one alone. */

@@ -82,8 +82,7 @@ final class StoredBackup {
             .filter(each -> names.contains(each.getDefinition().getName()))
             .toList();
     List<BackupBlock> needed = BackupRepository.blocksOf(manifest, namespaces).toList();
-    try (TaskProgress progress =
-        TaskProgress.of("check", "blocks", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress("check", "blocks")) {
       Workers.forEach(
           needed.size(), i -> progress.at(i, needed.size()), i -> blocks.get(needed.get(i)));
     }

@@ -1,12 +1,12 @@
 package org.tallyring.cli.bench;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.base.Joiner;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.load.LoadReport;
@@ -50,11 +50,7 @@ final class BenchPrinter {
     number(json, "read_p99_ms", report.readP99Millis());
     number(json, "visible_p50_ms", report.visibleP50Millis());
     number(json, "visible_p99_ms", report.visibleP99Millis());
-    json.writeObjectFieldStart("errors");
-    for (Map.Entry<String, Long> error : report.errors().entrySet()) {
-      json.writeNumberField(error.getKey(), error.getValue());
-    }
-    json.writeEndObject();
+    JsonLine.writeFields(json, Map.of("errors", report.errors()));
     Verification verification = report.verification();
     if (verification != null) {
       json.writeNumberField("verified_counts", verification.keys());
@@ -125,9 +121,7 @@ final class BenchPrinter {
         "errors",
         report.errors().isEmpty()
             ? "none"
-            : report.errors().entrySet().stream()
-                .map(error -> error.getKey() + " " + error.getValue())
-                .collect(Collectors.joining(", ")));
+            : Joiner.on(", ").withKeyValueSeparator(" ").join(report.errors()));
     Verification verification = report.verification();
     if (verification != null) {
       line(

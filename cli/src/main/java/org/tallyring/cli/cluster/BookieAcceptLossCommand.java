@@ -1,10 +1,8 @@
 package org.tallyring.cli.cluster;
 
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.AcceptBookieLossRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,10 +22,9 @@ import picocli.CommandLine.Parameters;
       "  tally bookie accept-loss bookie-2",
       "TSV columns: bookie, the accepted problem."
     })
-public final class BookieAcceptLossCommand extends AdminCommand {
+public final class BookieAcceptLossCommand extends ReportCommand {
 
   @Mixin private Confirmation confirmation = new Confirmation();
-  @Mixin private OutputOption output = new OutputOption();
 
   @Parameters(paramLabel = "BOOKIE", description = "The running bookie that reports the problem.")
   private String bookie = "";
@@ -41,16 +38,12 @@ public final class BookieAcceptLossCommand extends AdminCommand {
     AcceptBookieLossRequest request =
         AcceptBookieLossRequest.newBuilder().setBookieId(bookie).build();
     String problem = callAdmin(stub -> stub.acceptBookieLoss(request)).getProblem();
-    if (output.format() == OutputFormat.TABLE) {
-      console.println(
-          problem.isEmpty()
-              ? bookie + " reports no problem or is not running; nothing has changed"
-              : bookie
-                  + " continues without the missing data; run `tally verify`, and restore a backup if a range stays closed");
-      return;
-    }
-    Listing listing = new Listing("losses", "bookie", "problem");
-    listing.add(bookie, problem);
-    listing.print(output.format(), console.out());
+    output.print(
+        console,
+        problem.isEmpty()
+            ? bookie + " reports no problem or is not running; nothing has changed"
+            : bookie
+                + " continues without the missing data; run `tally verify`, and restore a backup if a range stays closed",
+        new Listing("losses", "bookie", "problem").add(bookie, problem));
   }
 }

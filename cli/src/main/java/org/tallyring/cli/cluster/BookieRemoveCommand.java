@@ -6,7 +6,6 @@ import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,15 +58,11 @@ public final class BookieRemoveCommand extends ConsoleCommand {
   }
 
   private void print(int copied, int left) {
-    if (output.format() == OutputFormat.TABLE) {
-      console.println(
-          left == 0
-              ? bookie + " is removed"
-              : bookie + " is not removed yet: " + left + " ledgers need re-replication");
-      return;
-    }
-    Listing listing = new Listing("removals", "bookie", "copied", "left");
-    listing.add(bookie, copied, left);
-    listing.print(output.format(), console.out());
+    output.print(
+        console,
+        left == 0
+            ? bookie + " is removed"
+            : bookie + " is not removed yet: " + left + " ledgers need re-replication",
+        new Listing("removals", "bookie", "copied", "left").add(bookie, copied, left));
   }
 }

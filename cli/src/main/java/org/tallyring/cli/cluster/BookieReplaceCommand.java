@@ -6,7 +6,6 @@ import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,15 +44,11 @@ public final class BookieReplaceCommand extends ConsoleCommand {
     try (ServerConnection connection = server.connection()) {
       new Replication(console, connection, limit).awaitReplacement(bookie);
     }
-    if (output.format() == OutputFormat.TABLE) {
-      console.println(
-          "start "
-              + bookie
-              + " on an empty disk, and wait for its data with `tally bookies --wait 1h`");
-    } else {
-      Listing listing = new Listing("replacements", "bookie");
-      listing.add(bookie);
-      listing.print(output.format(), console.out());
-    }
+    output.print(
+        console,
+        "start "
+            + bookie
+            + " on an empty disk, and wait for its data with `tally bookies --wait 1h`",
+        new Listing("replacements", "bookie").add(bookie));
   }
 }

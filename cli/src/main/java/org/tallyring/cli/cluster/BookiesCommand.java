@@ -5,14 +5,12 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ListBookiesRequest;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -22,9 +20,7 @@ import picocli.CommandLine.Option;
           + " full disk) or GONE."
     },
     footer = {"", "Examples:", "  tally bookies", "  tally bookies --wait 1h"})
-public final class BookiesCommand extends AdminCommand {
-
-  @Mixin private OutputOption output = new OutputOption();
+public final class BookiesCommand extends ReportCommand {
 
   @Option(
       names = "--wait",
@@ -54,7 +50,7 @@ public final class BookiesCommand extends AdminCommand {
       };
       listing.add(Arrays.copyOf(row, columns));
     }
-    listing.print(output.format(), console.out());
+    print(listing);
     for (Bookie bookie : bookies) {
       if (!json && !bookie.getProblem().isEmpty()) {
         console.err().println(bookie.getId() + ": " + bookie.getProblem());

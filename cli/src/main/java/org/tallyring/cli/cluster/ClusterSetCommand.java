@@ -1,12 +1,9 @@
 package org.tallyring.cli.cluster;
 
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.UpdateClusterRequest;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -16,7 +13,7 @@ import picocli.CommandLine.Option;
       "Stored data is copied in the background. `tally status` shows what the cluster survives."
     },
     footer = {"", "Examples:", "  tally cluster set --replicas 5", "TSV columns: replicas."})
-public final class ClusterSetCommand extends AdminCommand {
+public final class ClusterSetCommand extends ReportCommand {
 
   @Command(
       name = "cluster",
@@ -24,8 +21,6 @@ public final class ClusterSetCommand extends AdminCommand {
       subcommands = ClusterSetCommand.class,
       footer = {"", "Examples:", "  tally cluster set --replicas 5"})
   public static final class Parent {}
-
-  @Mixin private OutputOption output = new OutputOption();
 
   @Option(
       names = "--replicas",
@@ -39,17 +34,10 @@ public final class ClusterSetCommand extends AdminCommand {
   public void run() {
     UpdateClusterRequest request = UpdateClusterRequest.newBuilder().setReplicas(replicas).build();
     int stored = callAdmin(stub -> stub.updateCluster(request)).getReplicas();
-    if (output.format() == OutputFormat.TABLE) {
-      console
-          .out()
-          .printf(
-              "entries get up to %s replicas; wait for the stored data with `tally bookies --wait 1h`%n",
-              stored);
-      console.out().flush();
-      return;
-    }
-    Listing listing = new Listing("clusters", "replicas");
-    listing.add(stored);
-    listing.print(output.format(), console.out());
+    output.print(
+        console,
+        "entries get up to %s replicas; wait for the stored data with `tally bookies --wait 1h`"
+            .formatted(stored),
+        new Listing("clusters", "replicas").add(stored));
   }
 }

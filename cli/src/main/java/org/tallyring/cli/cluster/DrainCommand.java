@@ -5,7 +5,6 @@ import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerAddressOption;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.CancelDrainRequest;
 import org.tallyring.proto.v1.DrainShardRequest;
@@ -73,29 +72,19 @@ public final class DrainCommand extends ConsoleCommand {
   private void cancel(ServerConnection connection) {
     CancelDrainRequest request = CancelDrainRequest.newBuilder().setShardId(shard).build();
     boolean cancelled = connection.admin(stub -> stub.cancelDrain(request)).getCancelled();
-    if (output.format() == OutputFormat.TABLE) {
-      console.println(
-          shard
-              + (cancelled
-                  ? " is no longer draining, and gets its share back"
-                  : " is not draining"));
-      return;
-    }
-    Listing listing = new Listing("drains", "shard", "cancelled");
-    listing.add(shard, cancelled);
-    listing.print(output.format(), console.out());
+    output.print(
+        console,
+        shard
+            + (cancelled ? " is no longer draining, and gets its share back" : " is not draining"),
+        new Listing("drains", "shard", "cancelled").add(shard, cancelled));
   }
 
   private void print(int handedOff, int left) {
-    if (output.format() == OutputFormat.TABLE) {
-      console.println(
-          left == 0
-              ? shard + " is empty and may be stopped"
-              : shard + " is handing off " + left + " ranges");
-      return;
-    }
-    Listing listing = new Listing("drains", "shard", "handed_on", "left");
-    listing.add(shard, handedOff, left);
-    listing.print(output.format(), console.out());
+    output.print(
+        console,
+        left == 0
+            ? shard + " is empty and may be stopped"
+            : shard + " is handing off " + left + " ranges",
+        new Listing("drains", "shard", "handed_on", "left").add(shard, handedOff, left));
   }
 }

@@ -49,8 +49,7 @@ final class RangeMoves {
   int await(String task, ToIntFunction<Topology> left) {
     int remaining = left.applyAsInt(topology());
     int total = remaining;
-    try (TaskProgress progress =
-        TaskProgress.of(task, "ranges", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress(task, "ranges")) {
       progress.at(0, total);
       while (remaining > 0) {
         if (System.nanoTime() - deadlineNanos >= 0) {

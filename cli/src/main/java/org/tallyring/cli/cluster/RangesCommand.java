@@ -2,8 +2,7 @@ package org.tallyring.cli.cluster;
 
 import java.util.HashMap;
 import java.util.Map;
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -11,7 +10,6 @@ import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.Topology;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "ranges",
@@ -20,11 +18,9 @@ import picocli.CommandLine.Mixin;
       "A range whose owner does not respond has the state UNAVAILABLE."
     },
     footer = {"", "Examples:", "  tally ranges"})
-public final class RangesCommand extends AdminCommand {
+public final class RangesCommand extends ReportCommand {
 
   private static final String UNAVAILABLE = "UNAVAILABLE";
-
-  @Mixin private OutputOption output = new OutputOption();
 
   @Override
   public void run() {
@@ -76,6 +72,6 @@ public final class RangesCommand extends AdminCommand {
           range.getBytes(),
           ownership.hasStoredReplicas() ? ownership.getStoredReplicas() : Listing.UNKNOWN);
     }
-    listing.print(output.format(), console.out());
+    print(listing);
   }
 }

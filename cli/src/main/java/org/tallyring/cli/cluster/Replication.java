@@ -58,8 +58,7 @@ final class Replication {
   /** Waits until all stored data has all its replicas. */
   void awaitReplicas() {
     long totalBytes = 0;
-    try (TaskProgress progress =
-        TaskProgress.of("replicate", "bytes", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress("replicate", "bytes")) {
       while (true) {
         long startNanos = System.nanoTime();
         CountReplicasResponse count =
@@ -100,8 +99,7 @@ final class Replication {
     console.note(
         "that needs a bookie for each replica. If %s only needs a new disk, run `tally bookie replace %s` instead"
             .formatted(bookie, bookie));
-    try (TaskProgress progress =
-        TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress("remove " + bookie, "ledgers")) {
       for (int left = initial; left > 0; left = tryRemoval(bookie)) {
         progress.at(initial - Math.min(left, initial), initial);
         pause(

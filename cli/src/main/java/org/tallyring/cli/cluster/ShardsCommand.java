@@ -7,14 +7,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "shards",
@@ -23,9 +21,7 @@ import picocli.CommandLine.Mixin;
       "A stopped shard is DEAD while ranges are still assigned to it, and LEFT after a drain."
     },
     footer = {"", "Examples:", "  tally shards"})
-public final class ShardsCommand extends AdminCommand {
-
-  @Mixin private OutputOption output = new OutputOption();
+public final class ShardsCommand extends ReportCommand {
 
   @Override
   public void run() {
@@ -93,6 +89,6 @@ public final class ShardsCommand extends AdminCommand {
           shard.getState().name().replace("MEMBER_STATE_", ""),
           shard.getVersion());
     }
-    listing.print(output.format(), console.out());
+    print(listing);
   }
 }

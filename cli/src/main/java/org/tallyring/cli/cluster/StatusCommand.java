@@ -5,13 +5,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.tallyring.cli.option.ConsoleCommand;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.GetStatusRequest;
@@ -21,7 +18,6 @@ import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.proto.v1.Survival;
 import org.tallyring.query.text.MessageDocument;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "status",
@@ -30,23 +26,16 @@ import picocli.CommandLine.Mixin;
       "Exits with 0 only if the cluster is healthy; notices do not count. TSV has only the problems."
     },
     footer = {"", "Examples:", "  tally status"})
-public final class StatusCommand extends ConsoleCommand {
-
-  @Mixin private ServerOption server = new ServerOption();
-  @Mixin private OutputOption output = new OutputOption();
+public final class StatusCommand extends ReportCommand {
 
   @Override
   public void run() {
-    GetStatusResponse status;
-    try (ServerConnection connection = server.connection()) {
-      status = connection.admin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
-    }
+    GetStatusResponse status =
+        callAdmin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
     switch (output.format()) {
       case TABLE -> print(status, console.out());
-      case TSV -> problems(status).print(OutputFormat.TSV, console.out());
-      case JSON ->
-          JsonLine.print(
-              console.out(), json -> JsonLine.writeFields(json, MessageDocument.of(status)));
+      case TSV -> print(problems(status));
+      case JSON -> JsonLine.print(console.out(), MessageDocument.of(status));
     }
     console.out().flush();
     exitCode = status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;

@@ -1,14 +1,11 @@
 package org.tallyring.cli.cluster;
 
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.UpgradeRequest;
 import org.tallyring.proto.v1.UpgradeResponse;
 import org.tallyring.shardserver.history.StorageFormat;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "upgrade",
@@ -19,17 +16,14 @@ public final class UpgradeCommand {
 
   private static final String COLUMNS = "TSV columns: storage format, newest format.";
 
-  abstract static class Step extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  abstract static class Step extends ReportCommand {
 
     void print(UpgradeResponse response, String outcome) {
-      if (output.format() == OutputFormat.TABLE) {
-        console.println("storage format " + response.getStorageFormat() + " " + outcome);
-        return;
-      }
-      Listing listing = new Listing("formats", "storage_format", "newest_format");
-      listing.add(response.getStorageFormat(), response.getNewestFormat());
-      listing.print(output.format(), console.out());
+      output.print(
+          console,
+          "storage format " + response.getStorageFormat() + " " + outcome,
+          new Listing("formats", "storage_format", "newest_format")
+              .add(response.getStorageFormat(), response.getNewestFormat()));
     }
   }
 

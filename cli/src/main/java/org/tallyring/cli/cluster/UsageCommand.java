@@ -8,15 +8,13 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.proto.v1.GetUsageRequest;
 import org.tallyring.proto.v1.GetUsageResponse;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -27,13 +25,11 @@ import picocli.CommandLine.Option;
           + " backup. TSV has only the rows by kind."
     },
     footer = {"", "Examples:", "  tally usage --namespace shop --output json"})
-public final class UsageCommand extends AdminCommand {
+public final class UsageCommand extends ReportCommand {
 
   private static final List<String> TABLES =
       List.of("namespaces", "kinds", "shards", "disks", "rejections");
   private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
-
-  @Mixin private OutputOption output = new OutputOption();
 
   @Option(
       names = "--namespace",

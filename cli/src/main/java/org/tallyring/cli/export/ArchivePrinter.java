@@ -1,9 +1,10 @@
 package org.tallyring.cli.export;
 
+import com.google.common.collect.ImmutableMap;
 import java.time.Instant;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
-import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.export.archive.ArchiveExport;
@@ -27,10 +28,7 @@ final class ArchivePrinter implements ArchiveExport.Listener {
 
   @Override
   public void progress(long archived) {
-    progress =
-        progress == null
-            ? TaskProgress.of("archiving", "rows", console.terminal().err(), System.err)
-            : progress;
+    progress = progress == null ? console.progress("archiving", "rows") : progress;
     progress.at(archived, -1);
   }
 
@@ -47,29 +45,14 @@ final class ArchivePrinter implements ArchiveExport.Listener {
       note(firstNote);
     }
     if (first || files > 0) {
-      switch (format) {
-        case JSON ->
-            JsonLine.print(
-                console.out(),
-                json -> {
-                  json.writeNumberField("rows", rows);
-                  json.writeNumberField("files", files);
-                  json.writeStringField("until", until.toString());
-                });
-        case TSV -> console.out().println(rows + "\t" + files + "\t" + until);
-        case TABLE ->
-            console
-                .out()
-                .println(
-                    "archived "
-                        + rows
-                        + " rows in "
-                        + files
-                        + (files == 1 ? " file" : " files")
-                        + ", up to "
-                        + until);
-      }
-      console.out().flush();
+      Map<String, Object> fields =
+          ImmutableMap.of("rows", rows, "files", files, "until", until.toString());
+      console.print(
+          format,
+          "archived %s rows in %s %s, up to %s"
+              .formatted(rows, files, files == 1 ? "file" : "files", until),
+          fields.values(),
+          fields);
     }
     first = false;
     rows = 0;

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ArchiveHold;
@@ -36,9 +36,7 @@ public final class ArchivesCommand {
         "  tally archives list",
         "TSV columns: archive, namespace, held since, expires, lapsed."
       })
-  static final class ListHolds extends AdminCommand {
-
-    @Mixin private OutputOption output = new OutputOption();
+  static final class ListHolds extends ReportCommand {
 
     @Override
     public void run() {
@@ -53,7 +51,7 @@ public final class ArchivesCommand {
             since.plusMillis(hold.getRetentionMillis()).toString(),
             hold.getLapsed());
       }
-      listing.print(output.format(), console.out());
+      print(listing);
     }
   }
 

@@ -1,9 +1,9 @@
 package org.tallyring.cli.export;
 
-import java.io.PrintWriter;
+import com.google.common.collect.ImmutableMap;
 import java.util.List;
+import java.util.Map;
 import org.tallyring.cli.output.Console;
-import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ConnectorException;
@@ -39,7 +39,7 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
     this.console = console;
     this.format = format;
     this.timeGiven = timeGiven;
-    this.progress = TaskProgress.of("export", "windows", console.terminal().err(), System.err);
+    this.progress = console.progress("export", "windows");
   }
 
   @Override
@@ -69,28 +69,24 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
     if (!caughtUp) {
       return;
     }
-    PrintWriter out = console.out();
-    switch (format) {
-      case TABLE ->
-          out.printf(
-              "%s, %s %s, revision %d: %d keys%n",
-              window.metric(), window.kind(), window.start(), revision, keys);
-      case TSV ->
-          out.printf(
-              "%s\t%s\t%s\t%d\t%d%n",
-              window.metric(), window.kind(), window.start(), revision, keys);
-      case JSON ->
-          JsonLine.print(
-              out,
-              json -> {
-                json.writeStringField("metric", window.metric());
-                json.writeStringField("window", window.kind());
-                json.writeStringField("start", window.start().toString());
-                json.writeNumberField("revision", revision);
-                json.writeNumberField("keys", keys);
-              });
-    }
-    out.flush();
+    Map<String, Object> fields =
+        ImmutableMap.of(
+            "metric",
+            window.metric(),
+            "window",
+            window.kind(),
+            "start",
+            window.start().toString(),
+            "revision",
+            revision,
+            "keys",
+            keys);
+    console.print(
+        format,
+        "%s, %s %s, revision %d: %d keys"
+            .formatted(window.metric(), window.kind(), window.start(), revision, keys),
+        fields.values(),
+        fields);
   }
 
   @Override

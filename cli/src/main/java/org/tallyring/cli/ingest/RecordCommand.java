@@ -1,23 +1,21 @@
 package org.tallyring.cli.ingest;
 
-import com.google.common.base.Joiner;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.TimeOption;
-import org.tallyring.cli.output.JsonLine;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -51,15 +49,13 @@ import picocli.CommandLine.Parameters;
       "  tally record sku-17 --metric purchases --event-id order-4711",
       "  tally record acme --metric calls --limit 10/1s --limit 10000/month"
     })
-public final class RecordCommand extends ConsoleCommand {
+public final class RecordCommand extends ReportCommand {
 
   /** The retry timeout. It exceeds the time that the cluster needs to fail over a range. */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
-  @Mixin private ServerOption server = new ServerOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
   @Mixin private MetricOption metric = new MetricOption();
-  @Mixin private OutputOption output = new OutputOption();
 
   @Parameters(paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -121,34 +117,33 @@ public final class RecordCommand extends ConsoleCommand {
       increment.setEventId(ByteString.copyFrom(id));
     }
     String namespaceName = namespace.name();
-    try (ServerConnection connection = server.connection()) {
-      if (time != null) {
-        increment.setEventTimeMillis(
-            TimeOption.millis(
-                "--time", time, () -> Namespaces.calendar(connection.namespace(namespaceName))));
-      }
-      if (increment.getAmountsCount() == 0) {
-        increment.setMetric(metric.name(connection, namespaceName));
-      }
-      RecordRequest request =
-          RecordRequest.newBuilder()
-              .setNamespace(namespaceName)
-              .addIncrements(increment)
-              .setRequestId(requestId())
-              .setMajorUnits(true)
-              .setReturnCounts(returning != null)
-              // The time is parsed from a date, so seconds cannot be mistaken for milliseconds.
-              .setAllowEarly1970(true)
-              .build();
-      RecordResponse response =
-          connection.callWithin(
-              RETRY_TIMEOUT,
-              CounterServiceGrpc.newBlockingStub(connection.channel()),
-              stub -> record(stub, request),
-              failure -> console.note(failure.getMessage() + " (retrying)"));
-      print(request, response);
-      exitCode = response.getRejected() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
+    ServerConnection connection = connection();
+    if (time != null) {
+      increment.setEventTimeMillis(
+          TimeOption.millis(
+              "--time", time, () -> Namespaces.calendar(connection.namespace(namespaceName))));
     }
+    if (increment.getAmountsCount() == 0) {
+      increment.setMetric(metric.name(connection, namespaceName));
+    }
+    RecordRequest request =
+        RecordRequest.newBuilder()
+            .setNamespace(namespaceName)
+            .addIncrements(increment)
+            .setRequestId(requestId())
+            .setMajorUnits(true)
+            .setReturnCounts(returning != null)
+            // The time is parsed from a date, so seconds cannot be mistaken for milliseconds.
+            .setAllowEarly1970(true)
+            .build();
+    RecordResponse response =
+        connection.callWithin(
+            RETRY_TIMEOUT,
+            CounterServiceGrpc.newBlockingStub(connection.channel()),
+            stub -> record(stub, request),
+            failure -> console.note(failure.getMessage() + " (retrying)"));
+    print(request, response);
+    exitCode = response.getRejected() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
   }
 
   /** Returns the rejection by a quota as an outcome, and throws every other error. */
@@ -173,7 +168,7 @@ public final class RecordCommand extends ConsoleCommand {
 
   private void print(RecordRequest request, RecordResponse response) {
     Map<String, Object> counted = counted(response);
-    Map<String, Object> fields = new LinkedHashMap<>();
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("applied", response.getApplied());
     fields.put("duplicate", response.getDuplicate());
     if (request.getIncrements(0).hasLimited()) {
@@ -186,45 +181,30 @@ public final class RecordCommand extends ConsoleCommand {
     if (!quota.getWarning().isEmpty()) {
       console.note(quota.getWarning());
     }
-    switch (output.format()) {
-      case TABLE -> {
-        String outcome =
-            response.getRejected() > 0
-                ? "above the maximum: "
-                : amounts.onlyReadsQuota()
-                    ? "quota of "
-                    : response.getApplied() == 0 && eventId != null
-                        ? "already recorded "
-                        : "recorded ";
-        String metricName = request.getIncrements(0).getMetric();
-        StringBuilder line =
-            new StringBuilder(
-                outcome
-                    + request.getNamespace()
-                    + (metricName.isEmpty() ? "" : "/" + metricName)
-                    + " of "
-                    + TerminalText.of(key)
-                    + (amounts.onlyReadsQuota() ? "" : " " + amounts));
-        counted.forEach((name, value) -> line.append(", ").append(name).append(' ').append(value));
-        if (wait != 0) {
-          line.append(wait > 0 ? ", retry after " + wait + " ms" : ", never passes");
-        }
-        console.out().println(line);
-      }
-      case TSV -> console.out().println(Joiner.on('\t').join(fields.values()));
-      case JSON ->
-          JsonLine.print(
-              console.out(),
-              json -> {
-                for (Map.Entry<String, Object> field : fields.entrySet()) {
-                  json.writeObjectField(field.getKey(), field.getValue());
-                }
-                if (wait != 0) {
-                  json.writeObjectField("retry_after_ms", wait > 0 ? wait : null);
-                }
-              });
+    String outcome =
+        response.getRejected() > 0
+            ? "above the maximum: "
+            : amounts.onlyReadsQuota()
+                ? "quota of "
+                : response.getApplied() == 0 && eventId != null ? "already recorded " : "recorded ";
+    String metricName = request.getIncrements(0).getMetric();
+    StringBuilder line =
+        new StringBuilder(
+            outcome
+                + request.getNamespace()
+                + (metricName.isEmpty() ? "" : "/" + metricName)
+                + " of "
+                + TerminalText.of(key)
+                + (amounts.onlyReadsQuota() ? "" : " " + amounts));
+    counted.forEach((name, value) -> line.append(", ").append(name).append(' ').append(value));
+    if (wait != 0) {
+      line.append(wait > 0 ? ", retry after " + wait + " ms" : ", never passes");
     }
-    console.out().flush();
+    List<?> cells = new ArrayList<>(fields.values());
+    if (wait != 0) {
+      fields.put("retry_after_ms", wait > 0 ? wait : null);
+    }
+    console.print(output.format(), line.toString(), cells, fields);
   }
 
   private static Map<String, Object> counted(RecordResponse response) {

@@ -1,7 +1,7 @@
 package org.tallyring.cli.ingest;
 
+import com.google.common.collect.ImmutableMap;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +20,6 @@ import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -192,8 +191,6 @@ public final class ReplayCommand extends ConsoleCommand {
     exitCode = report(previewResult, totals, rejections);
   }
 
-  @SuppressWarnings(
-      "ClosingStandardOutputStreams") // Closing a progress bar leaves its stream open.
   private void replayArchive(ReplayTarget target, Rejections rejections) {
     CommandSpec mapping = Objects.requireNonNull(command.mixins().get("options"));
     if (files.size() > 1
@@ -210,8 +207,7 @@ public final class ReplayCommand extends ConsoleCommand {
     ArchiveReplay replay;
     Replay.Totals totals;
     try (ObjectStore store = endpoint.store("FILE", files.get(0), console).get();
-        TaskProgress progress =
-            TaskProgress.of("replaying", "rows", console.terminal().err(), System.err)) {
+        TaskProgress progress = console.progress("replaying", "rows")) {
       replay = new ArchiveReplay(store, target, archive.settings(), rejections, progress::at);
       totals = replay.run();
     } catch (IOException e) {
@@ -271,19 +267,11 @@ public final class ReplayCommand extends ConsoleCommand {
           console, () -> counted == 0 ? null : "Undoing " + counted + " increments.");
       undone = confirmation.isDryRun() ? counted : silently(inputs, importer::takeBack);
     }
-    PrintWriter out = console.out();
-    switch (output.format()) {
-      case JSON ->
-          JsonLine.print(
-              out,
-              json -> {
-                json.writeBooleanField("dry_run", confirmation.isDryRun());
-                json.writeNumberField("undone", undone);
-              });
-      case TSV -> out.println(undone);
-      case TABLE -> out.println((confirmation.isDryRun() ? "would undo " : "undone ") + undone);
-    }
-    out.flush();
+    console.print(
+        output.format(),
+        (confirmation.isDryRun() ? "would undo " : "undone ") + undone,
+        List.of(undone),
+        ImmutableMap.of("dry_run", confirmation.isDryRun(), "undone", undone));
   }
 
   /** Reads the files without the notes and rejected lines that their import has reported. */

@@ -1,6 +1,7 @@
 package org.tallyring.cli.ingest;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.base.Joiner;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
@@ -106,10 +106,7 @@ final class ReplayPrinter {
                   event.user(),
                   event.where()));
       if (labelled) {
-        cells.add(
-            event.labels().entrySet().stream()
-                .map(label -> label.getKey() + "=" + label.getValue())
-                .collect(Collectors.joining(", ")));
+        cells.add(Joiner.on(", ").withKeyValueSeparator("=").join(event.labels()));
       }
       events.add(cells.toArray());
     }
@@ -164,11 +161,7 @@ final class ReplayPrinter {
         json.writeStringField("user", event.user());
       }
       if (!event.labels().isEmpty()) {
-        json.writeObjectFieldStart("labels");
-        for (Map.Entry<String, String> label : event.labels().entrySet()) {
-          json.writeStringField(label.getKey(), label.getValue());
-        }
-        json.writeEndObject();
+        JsonLine.writeFields(json, Map.of("labels", event.labels()));
       }
       json.writeStringField("where", event.where());
       json.writeEndObject();

@@ -2,16 +2,13 @@ package org.tallyring.cli.namespace;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.ByteString;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.DeleteKeysRequest;
@@ -40,9 +37,8 @@ public final class KeyCommand {
         "  tally key delete spam.example --namespace shop",
         "  tally key delete --prefix /test/ --dry-run"
       })
-  static final class Delete extends AdminCommand {
+  static final class Delete extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "KEY", arity = "0..*", description = "The keys, at most 100.")
@@ -90,27 +86,17 @@ public final class KeyCommand {
     }
 
     private void print(DeleteKeysResponse deleted) {
-      PrintWriter out = console.out();
-      switch (output.format()) {
-        case JSON ->
-            JsonLine.print(
-                out,
-                json ->
-                    JsonLine.writeFields(
-                        json,
-                        ImmutableMap.of(
-                            "dry_run",
-                            confirmation.isDryRun(),
-                            "keys",
-                            deleted.getKeys(),
-                            "examples",
-                            examples(deleted))));
-        case TSV -> out.println(deleted.getKeys());
-        case TABLE ->
-            out.println(
-                (confirmation.isDryRun() ? "would delete " : "deleted ") + describe(deleted));
-      }
-      out.flush();
+      console.print(
+          output.format(),
+          (confirmation.isDryRun() ? "would delete " : "deleted ") + describe(deleted),
+          List.of(deleted.getKeys()),
+          ImmutableMap.of(
+              "dry_run",
+              confirmation.isDryRun(),
+              "keys",
+              deleted.getKeys(),
+              "examples",
+              examples(deleted)));
     }
 
     private String describe(DeleteKeysResponse deleted) {

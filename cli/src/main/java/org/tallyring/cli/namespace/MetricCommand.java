@@ -6,9 +6,8 @@ import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.StoredCounts;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.MetricFields;
@@ -54,9 +53,8 @@ public final class MetricCommand {
         "  tally metric create visitors --strategy distinct",
         "  tally metric create views --labels country,device"
       })
-  static final class Create extends AdminCommand {
+  static final class Create extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(MetricFields.ALL);
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
@@ -67,8 +65,9 @@ public final class MetricCommand {
       MetricDefinition metric = MetricFields.parse(NameArguments.checked("name", name), fields);
       CreateMetricRequest request =
           CreateMetricRequest.newBuilder().setNamespace(namespace.name()).setMetric(metric).build();
-      NamespaceCommand.print(
-          console, output, List.of(callAdmin(stub -> stub.createMetric(request)).getNamespace()));
+      print(
+          NamespaceCommand.listing(
+              List.of(callAdmin(stub -> stub.createMetric(request)).getNamespace())));
     }
   }
 
@@ -84,10 +83,9 @@ public final class MetricCommand {
         "  tally metric swap clicks --strategy morris --base 1.02",
         "  tally metric swap clicks --strategy distinct --discard-counts"
       })
-  static final class Swap extends AdminCommand {
+  static final class Swap extends ReportCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(MetricFields.STRATEGY);
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
@@ -109,8 +107,9 @@ public final class MetricCommand {
       if (!confirmation.allows(console, this::loss)) {
         return;
       }
-      NamespaceCommand.print(
-          console, output, List.of(callAdmin(stub -> stub.swapMetric(request)).getNamespace()));
+      print(
+          NamespaceCommand.listing(
+              List.of(callAdmin(stub -> stub.swapMetric(request)).getNamespace())));
     }
 
     private @Nullable String loss() {
@@ -128,14 +127,13 @@ public final class MetricCommand {
       name = "list",
       description = "Shows the metrics of a namespace, with their strategy and size.",
       footer = {"", "Examples:", "  tally metric list --namespace shop --output tsv"})
-  static final class ListAll extends AdminCommand {
+  static final class ListAll extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Override
     public void run() {
       GetMetricStatsResponse stats = stats(this, namespace.name());
-      print(console, output, stats, stats.getMetricsList());
+      show(this, stats, stats.getMetricsList());
     }
   }
 
@@ -143,9 +141,8 @@ public final class MetricCommand {
       name = "describe",
       description = "Shows the strategy and size of one metric.",
       footer = {"", "Examples:", "  tally metric describe clicks"})
-  static final class Describe extends AdminCommand {
+  static final class Describe extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
@@ -162,7 +159,7 @@ public final class MetricCommand {
         throw CliException.failed(
             "metric: " + name + " (expected: a metric of " + namespace.name() + ")");
       }
-      print(console, output, stats, found);
+      show(this, stats, found);
     }
   }
 
@@ -172,11 +169,8 @@ public final class MetricCommand {
     return command.callAdmin(stub -> stub.getMetricStats(request));
   }
 
-  private static void print(
-      Console console,
-      OutputOption output,
-      GetMetricStatsResponse stats,
-      List<MetricStats> metrics) {
+  private static void show(
+      ReportCommand command, GetMetricStatsResponse stats, List<MetricStats> metrics) {
     Listing listing =
         new Listing("metrics", "name", "strategy", "hits", "keys", "entries", "pruned", "bytes");
     for (MetricStats metric : metrics) {
@@ -189,9 +183,9 @@ public final class MetricCommand {
           metric.getPruned(),
           metric.getBytes());
     }
-    listing.print(output.format(), console.out());
+    command.print(listing);
     if (stats.getRangesIncluded() < stats.getRangesTotal()) {
-      console.note(
+      command.console.note(
           "only "
               + stats.getRangesIncluded()
               + " of "

@@ -1,11 +1,10 @@
 package org.tallyring.cli.namespace;
 
 import java.util.List;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.DeleteMetricRequest;
@@ -23,9 +22,8 @@ final class MetricEdits {
       name = "add-label",
       description = "Adds a label to a metric. Earlier increments have the value none.",
       footer = {"", "Examples:", "  tally metric add-label views device --namespace shop"})
-  static final class AddLabel extends AdminCommand {
+  static final class AddLabel extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(index = "0", paramLabel = "METRIC", description = "The metric.")
     private String metric = "";
@@ -41,8 +39,9 @@ final class MetricEdits {
               .setMetric(NameArguments.checked("metric", metric))
               .setLabel(NameArguments.checked("label", label))
               .build();
-      NamespaceCommand.print(
-          console, output, List.of(callAdmin(stub -> stub.addLabel(request)).getNamespace()));
+      print(
+          NamespaceCommand.listing(
+              List.of(callAdmin(stub -> stub.addLabel(request)).getNamespace())));
     }
   }
 
@@ -50,9 +49,8 @@ final class MetricEdits {
       name = "delete",
       description = "Deletes a metric with all its counts, and shows the namespace without it.",
       footer = {"", "Examples:", "  tally metric delete trial --namespace shop --dry-run"})
-  static final class Delete extends AdminCommand {
+  static final class Delete extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The metric.")
@@ -62,7 +60,7 @@ final class MetricEdits {
     public void run() {
       NameArguments.checked("name", metric);
       boolean dryRun = !confirmation.allows(console, this::loss);
-      NamespaceCommand.print(console, output, List.of(delete(dryRun)));
+      print(NamespaceCommand.listing(List.of(delete(dryRun))));
     }
 
     private NamespaceDefinition delete(boolean dryRun) {

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.StoredCounts;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
@@ -57,12 +56,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class NamespaceCommand {
 
-  static void print(Console console, OutputOption output, List<NamespaceDefinition> namespaces) {
-    listing(namespaces).print(output.format(), console.out());
-  }
-
   /** Adds an optional column only if it is in use: scripts read columns by position. */
-  private static Listing listing(List<NamespaceDefinition> namespaces) {
+  static Listing listing(List<NamespaceDefinition> namespaces) {
     List<String> columns = new ArrayList<>(List.of("name", "metrics"));
     columns.addAll(NamespaceFields.format(NamespaceDefinition.getDefaultInstance()).keySet());
     if (namespaces.stream().anyMatch(NamespaceDefinition::hasTimeZone)) {
@@ -121,12 +116,12 @@ public final class NamespaceCommand {
   }
 
   /** Prints a namespace, with its limits and their usage. */
-  private static void show(
-      AdminCommand command, OutputOption output, NamespaceDefinition namespace) {
+  private static void show(ReportCommand command, NamespaceDefinition namespace) {
+    OutputFormat format = command.output.format();
     Listing definition = listing(List.of(namespace));
     PrintWriter out = command.console.out();
     if (!namespace.hasLimits()) {
-      definition.print(output.format(), out);
+      definition.print(format, out);
       return;
     }
     GetNamespaceUseRequest request =
@@ -143,7 +138,7 @@ public final class NamespaceCommand {
         limits.add(limit.text(), limit.of(namespace.getLimits()), limit.useIn(use));
       }
     }
-    if (output.format() == OutputFormat.JSON) {
+    if (format == OutputFormat.JSON) {
       JsonLine.print(
           out,
           json -> {
@@ -152,11 +147,11 @@ public final class NamespaceCommand {
           });
       return;
     }
-    definition.print(output.format(), out);
-    if (output.format() == OutputFormat.TABLE) {
+    definition.print(format, out);
+    if (format == OutputFormat.TABLE) {
       out.println();
     }
-    limits.print(output.format(), out);
+    limits.print(format, out);
   }
 
   @Command(
@@ -168,8 +163,7 @@ public final class NamespaceCommand {
         "  tally namespace create shop --metrics views,purchases --lateness 5m",
         "  tally namespace create archive --retention hour=400d,day=10000d"
       })
-  static final class Create extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  static final class Create extends ReportCommand {
     @Mixin private DefinitionOptions fields = new DefinitionOptions(NamespaceFields.ALL);
     @Mixin private LimitOptions limits = new LimitOptions();
 
@@ -209,7 +203,7 @@ public final class NamespaceCommand {
       }
       CreateNamespaceRequest request =
           CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
-      show(this, output, callAdmin(stub -> stub.createNamespace(request)).getNamespace());
+      show(this, callAdmin(stub -> stub.createNamespace(request)).getNamespace());
     }
   }
 
@@ -225,9 +219,8 @@ public final class NamespaceCommand {
         "  tally namespace set shop --max-rate 50000 --max-keys 1000000",
         "  tally namespace set shop --retention day=1000d --key-ttl 90d"
       })
-  static final class Set extends AdminCommand {
+  static final class Set extends ReportCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
-    @Mixin private OutputOption output = new OutputOption();
     @Mixin private DefinitionOptions fields = new DefinitionOptions(NamespaceFields.ALL);
     @Mixin private LimitOptions limits = new LimitOptions();
 
@@ -260,7 +253,7 @@ public final class NamespaceCommand {
       if (hasLimits) {
         changed = callAdmin(stub -> stub.setNamespaceLimits(request)).getNamespace();
       }
-      show(this, output, changed);
+      show(this, changed);
     }
 
     private NamespaceDefinition update(UpdateNamespaceRequest.Builder update) {
@@ -280,15 +273,11 @@ public final class NamespaceCommand {
       name = "list",
       description = "Shows all namespaces.",
       footer = {"", "Examples:", "  tally namespace list --output tsv"})
-  static final class ListAll extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  static final class ListAll extends ReportCommand {
 
     @Override
     public void run() {
-      print(
-          console,
-          output,
-          NamespacePages.all(page -> callAdmin(stub -> stub.listNamespaces(page))));
+      print(listing(NamespacePages.all(page -> callAdmin(stub -> stub.listNamespaces(page)))));
     }
   }
 
@@ -296,8 +285,7 @@ public final class NamespaceCommand {
       name = "describe",
       description = "Shows one namespace, with its limits and their usage.",
       footer = {"", "Examples:", "  tally namespace describe shop"})
-  static final class Describe extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  static final class Describe extends ReportCommand {
 
     @Parameters(
         paramLabel = "NAME",
@@ -309,7 +297,7 @@ public final class NamespaceCommand {
     @Override
     public void run() {
       NameArguments.checked("name", name);
-      show(this, output, connection().namespace(name));
+      show(this, connection().namespace(name));
     }
   }
 

@@ -2,8 +2,11 @@ package org.tallyring.cli.option;
 
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.RecordTaskSuccessRequest;
+import org.tallyring.proto.v1.Task;
 import picocli.CommandLine.Mixin;
 
 /** A command that calls the admin service and prints the response. */
@@ -36,6 +39,20 @@ public abstract class AdminCommand extends ConsoleCommand {
   /** Makes one admin call. */
   public final <T> T callAdmin(Function<AdminServiceBlockingStub, T> rpc) {
     return connection().admin(rpc);
+  }
+
+  /**
+   * Reports a successful backup or verification to the cluster, which exports its age as a metric.
+   * A failure is only noted, because the task itself has succeeded.
+   */
+  protected final void recordSuccess(Task task) {
+    try {
+      callAdmin(
+          stub ->
+              stub.recordTaskSuccess(RecordTaskSuccessRequest.newBuilder().setTask(task).build()));
+    } catch (ConnectorException e) {
+      console.note("cannot record the success for monitoring: " + e.getMessage());
+    }
   }
 
   public final void printDeleted(String name) {

@@ -1,5 +1,7 @@
 package org.tallyring.cli.option;
 
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import picocli.CommandLine.Option;
 
@@ -15,5 +17,14 @@ public final class OutputOption {
 
   public OutputFormat format() {
     return format;
+  }
+
+  /** Prints a result of one row, which the table format states as a sentence. */
+  public void print(Console console, String sentence, Listing row) {
+    if (format == OutputFormat.TABLE) {
+      console.println(sentence);
+    } else {
+      row.print(format, console.out());
+    }
   }
 }

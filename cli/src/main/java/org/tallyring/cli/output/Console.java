@@ -1,9 +1,13 @@
 package org.tallyring.cli.output;
 
+import com.google.common.base.Joiner;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Map;
+import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.console.terminal.TerminalText;
 
 /**
@@ -28,6 +32,25 @@ public record Console(InputStream in, PrintWriter out, PrintWriter err, Terminal
   public void println(String line) {
     out.println(line);
     out.flush();
+  }
+
+  /**
+   * Prints a result of one line, and flushes it.
+   *
+   * @param sentence the result in the table format
+   */
+  public void print(
+      OutputFormat format, String sentence, Collection<?> cells, Map<String, ?> document) {
+    switch (format) {
+      case TABLE -> println(sentence);
+      case TSV -> println(Joiner.on('\t').join(cells));
+      case JSON -> JsonLine.print(out, document);
+    }
+  }
+
+  /** Starts a progress bar, which is visible only on a terminal. See {@link TaskProgress#of}. */
+  public TaskProgress progress(String task, String unit) {
+    return TaskProgress.of(task, unit, terminal.err(), System.err);
   }
 
   /** Prints a message that is not part of the result to standard error. */

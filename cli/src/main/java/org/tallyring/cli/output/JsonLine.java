@@ -21,6 +21,11 @@ public final class JsonLine {
     void write(JsonGenerator json) throws IOException;
   }
 
+  /** Writes a document of maps, lists and scalars. */
+  public static void print(PrintWriter out, Map<?, ?> document) {
+    print(out, json -> writeFields(json, document));
+  }
+
   /** Writes an object with the fields that {@code fields} writes. */
   public static void print(PrintWriter out, Content fields) {
     try (JsonGenerator json =

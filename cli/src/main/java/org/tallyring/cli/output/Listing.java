@@ -38,8 +38,9 @@ public final class Listing {
   }
 
   /** Adds a row, one value for each field. */
-  public void add(Object... values) {
+  public Listing add(Object... values) {
     rows.add(List.of(values));
+    return this;
   }
 
   public void print(OutputFormat format, PrintWriter out) {

@@ -74,9 +74,7 @@ public final class ResultPrinter {
             && !result.has(Dimension.Kind.KIND_TIME);
     switch (format) {
       case TABLE -> new ResultReport(result).print(out);
-      case JSON ->
-          JsonLine.print(
-              out, json -> JsonLine.writeFields(json, ResultDocument.of(request, response)));
+      case JSON -> JsonLine.print(out, ResultDocument.of(request, response));
       case CSV -> {
         ResultTable table = result.table();
         csv.write(

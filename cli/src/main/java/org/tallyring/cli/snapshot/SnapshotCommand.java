@@ -13,9 +13,8 @@ import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.StoredCounts;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ListNamespacesRequest;
@@ -62,7 +61,7 @@ public final class SnapshotCommand {
     }
   }
 
-  private static void print(Console console, OutputOption output, List<SnapshotInfo> snapshots) {
+  private static Listing listing(List<SnapshotInfo> snapshots) {
     Listing listing =
         new Listing(
             "snapshots", "name", "namespace", "created", "ranges", "keys", "bytes", "complete");
@@ -76,7 +75,7 @@ public final class SnapshotCommand {
           snapshot.getBytes(),
           snapshot.getComplete());
     }
-    listing.print(output.format(), console.out());
+    return listing;
   }
 
   @Command(
@@ -86,9 +85,8 @@ public final class SnapshotCommand {
         "Each range is captured at one position of its journal."
       },
       footer = {"", "Examples:", "  tally snapshot create monday --namespace shop"})
-  static final class Create extends AdminCommand {
+  static final class Create extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
@@ -97,9 +95,9 @@ public final class SnapshotCommand {
     public void run() {
       String checked = NameArguments.checked("name", name);
       print(
-          console,
-          output,
-          List.of(new SnapshotClient(console, connection()).create(checked, namespace.name())));
+          listing(
+              List.of(
+                  new SnapshotClient(console, connection()).create(checked, namespace.name()))));
     }
   }
 
@@ -108,12 +106,11 @@ public final class SnapshotCommand {
       description =
           "Shows all named snapshots. An incomplete one was interrupted or is in progress.",
       footer = {"", "Examples:", "  tally snapshot list --output tsv"})
-  static final class ListAll extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  static final class ListAll extends ReportCommand {
 
     @Override
     public void run() {
-      print(console, output, new SnapshotClient(console, connection()).list());
+      print(listing(new SnapshotClient(console, connection()).list()));
     }
   }
 
@@ -121,8 +118,7 @@ public final class SnapshotCommand {
       name = "export",
       description = "Writes a snapshot to a file with checksums, which any cluster can restore.",
       footer = {"", "Examples:", "  tally snapshot export monday --to monday.tally"})
-  static final class Export extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  static final class Export extends ReportCommand {
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
@@ -138,9 +134,9 @@ public final class SnapshotCommand {
     public void run() {
       try {
         new SnapshotClient(console, connection()).export(reference(name), to);
-        Listing listing = new Listing("files", "snapshot", "file", "bytes");
-        listing.add(name, to.toString(), Files.size(to));
-        listing.print(output.format(), console.out());
+        print(
+            new Listing("files", "snapshot", "file", "bytes")
+                .add(name, to.toString(), Files.size(to)));
       } catch (FileAlreadyExistsException e) {
         throw CliException.failed(
             "cannot export to " + to + ": it exists. Choose a new file with --to", e);
@@ -165,9 +161,8 @@ public final class SnapshotCommand {
         "  tally snapshot restore monday --replace",
         "  tally snapshot restore monday.tally --namespace shop-on-monday"
       })
-  static final class Restore extends AdminCommand {
+  static final class Restore extends ReportCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(
         paramLabel = "NAME|FILE",
@@ -263,9 +258,9 @@ public final class SnapshotCommand {
     }
 
     private void print(RestoreSnapshotResponse restored) {
-      Listing listing = new Listing("restored", "namespace", "source", "keys");
-      listing.add(restored.getNamespace(), source, restored.getKeys());
-      listing.print(output.format(), console.out());
+      print(
+          new Listing("restored", "namespace", "source", "keys")
+              .add(restored.getNamespace(), source, restored.getKeys()));
     }
   }
 
