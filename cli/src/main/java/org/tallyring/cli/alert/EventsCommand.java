@@ -11,7 +11,6 @@ import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
@@ -103,9 +102,7 @@ public final class EventsCommand extends ReportCommand {
     try {
       connection()
           .follow(
-              () ->
-                  AdminServiceGrpc.newBlockingStub(connection().channel())
-                      .watchEvents(request.setResumeToken(token).build()),
+              () -> connection().adminStub().watchEvents(request.setResumeToken(token).build()),
               response -> show(printer, response),
               failure ->
                   console.note("lost the connection to " + server.address() + "; reconnecting"));

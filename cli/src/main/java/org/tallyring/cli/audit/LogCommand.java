@@ -10,7 +10,6 @@ import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.RangeOwnership;
@@ -108,7 +107,7 @@ public final class LogCommand extends ReportCommand {
                 ? LogPrinter.Detail.COUNTED
                 : rows ? LogPrinter.Detail.ROWS : LogPrinter.Detail.BATCHES);
     for (int rangeId : all ? allRanges(connection()) : rangeIds) {
-      print(connection(), request.build().toBuilder().setRangeId(rangeId), printer);
+      print(request.build().toBuilder().setRangeId(rangeId), printer);
     }
     console.out().flush();
   }
@@ -117,21 +116,17 @@ public final class LogCommand extends ReportCommand {
     return connection.topology().getRangesList().stream().map(RangeOwnership::getRangeId).toList();
   }
 
-  private void print(ServerConnection connection, ReadLogRequest.Builder next, LogPrinter printer) {
+  private void print(ReadLogRequest.Builder next, LogPrinter printer) {
     boolean[] done = new boolean[1];
     long maxEntries = next.getLimit();
     long[] printed = new long[1];
-    connection.follow(
-        () ->
-            done[0]
-                ? Collections.<ReadLogResponse>emptyIterator()
-                : AdminServiceGrpc.newBlockingStub(connection.channel()).readLog(next.build()),
+    follow(
+        stub -> done[0] ? Collections.<ReadLogResponse>emptyIterator() : stub.readLog(next.build()),
         response -> {
           printer.print(response.getEntry());
           resumeAfter(next, response.getEntry());
           done[0] = ++printed[0] == maxEntries;
-        },
-        failure -> console.note(failure.getMessage() + "; reconnecting"));
+        });
   }
 
   /** Advances the request past an entry, so that a reconnect resumes after it. */

@@ -12,10 +12,8 @@ import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DamagedHistory;
 import org.tallyring.proto.v1.RepairHistoryRequest;
 import picocli.CommandLine.Command;
@@ -101,22 +99,21 @@ public final class RepairCommand extends ReportCommand {
 
   private List<Found> repair(boolean discarding) {
     Set<Found> found = new LinkedHashSet<>();
-    ServerConnection connection = connection();
+
     try (TaskProgress progress = console.progress("repair", "ranges")) {
-      List<Integer> ranges = rangeIds.isEmpty() ? LogCommand.allRanges(connection) : rangeIds;
+      List<Integer> ranges = rangeIds.isEmpty() ? LogCommand.allRanges(connection()) : rangeIds;
       for (int i = 0; i < ranges.size(); i++) {
         RepairHistoryRequest request =
             RepairHistoryRequest.newBuilder()
                 .setRangeId(ranges.get(i))
                 .addAllDiscardFiles(discarding ? discard : List.of())
                 .build();
-        connection.follow(
-            () -> AdminServiceGrpc.newBlockingStub(connection.channel()).repairHistory(request),
+        follow(
+            stub -> stub.repairHistory(request),
             response ->
                 response
                     .getDamagedList()
-                    .forEach(damage -> found.add(new Found(request.getRangeId(), damage))),
-            failure -> console.note(failure.getMessage() + "; reconnecting"));
+                    .forEach(damage -> found.add(new Found(request.getRangeId(), damage))));
         progress.at(i + 1L, ranges.size());
       }
     }

@@ -9,7 +9,6 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.RepairTimeRequest;
 import org.tallyring.proto.v1.RepairTimeResponse;
 
@@ -47,8 +46,7 @@ record TimeRepair(Console console, ServerConnection connection) {
   }
 
   private RepairTimeResponse call(boolean dryRun) {
-    return connection.call(
-        AdminServiceGrpc.newBlockingStub(connection.channel()),
+    return connection.admin(
         stub -> stub.repairTime(RepairTimeRequest.newBuilder().setDryRun(dryRun).build()));
   }
 

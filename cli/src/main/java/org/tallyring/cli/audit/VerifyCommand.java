@@ -7,7 +7,6 @@ import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
@@ -38,16 +37,12 @@ public final class VerifyCommand extends ReportCommand {
     }
     VerificationPrinter printer = new VerificationPrinter(console, output.format());
     try (TaskProgress progress = console.progress("verify", "ranges")) {
-      connection()
-          .follow(
-              () ->
-                  AdminServiceGrpc.newBlockingStub(connection().channel())
-                      .verifyRanges(nextRequest()),
-              response -> {
-                print(response, printer);
-                progress.at(reported.size(), total);
-              },
-              failure -> console.note(failure.getMessage() + "; reconnecting"));
+      follow(
+          stub -> stub.verifyRanges(nextRequest()),
+          response -> {
+            print(response, printer);
+            progress.at(reported.size(), total);
+          });
     }
     if (!printer.end(total)) {
       exitCode = ExitCode.FAILED;

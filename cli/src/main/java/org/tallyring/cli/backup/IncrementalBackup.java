@@ -29,7 +29,6 @@ import org.tallyring.proto.internal.v1.BackedUpNamespace;
 import org.tallyring.proto.internal.v1.BackupBlock;
 import org.tallyring.proto.internal.v1.BackupManifest;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.BackUpRangeRequest;
 import org.tallyring.proto.v1.BackUpRangeResponse;
 import org.tallyring.proto.v1.HistoryFile;
@@ -228,9 +227,7 @@ final class IncrementalBackup {
             .setRevision(each.getRevision());
       }
       download = null;
-      connection.read(
-          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).backUpRange(request.build()),
-          this::accept);
+      connection.read(() -> connection.adminStub().backUpRange(request.build()), this::accept);
       parts.add(Objects.requireNonNull(download).finish());
     }
 

@@ -3,11 +3,9 @@ package org.tallyring.cli.bench;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.ListNamespacesRequest;
@@ -32,41 +30,33 @@ final class BenchNamespace {
       List<String> metrics,
       List<String> labels,
       Consumer<String> notes) {
+    List<MetricDefinition> wanted =
+        metrics.stream()
+            .map(name -> MetricDefinition.newBuilder().setName(name).addAllLabels(labels).build())
+            .toList();
     ListNamespacesRequest named = ListNamespacesRequest.newBuilder().addNames(namespace).build();
     Optional<NamespaceDefinition> existing =
-        call(connection, stub -> stub.listNamespaces(named)).getNamespacesList().stream()
+        connection.admin(stub -> stub.listNamespaces(named)).getNamespacesList().stream()
             .filter(other -> other.getName().equals(namespace))
             .findFirst();
     if (existing.isEmpty()) {
-      NamespaceDefinition.Builder definition = NamespaceDefinition.newBuilder().setName(namespace);
-      metrics.forEach(
-          metric ->
-              definition.addMetrics(
-                  MetricDefinition.newBuilder().setName(metric).addAllLabels(labels)));
       CreateNamespaceRequest request =
-          CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
-      call(connection, stub -> stub.createNamespace(request));
+          CreateNamespaceRequest.newBuilder()
+              .setNamespace(
+                  NamespaceDefinition.newBuilder().setName(namespace).addAllMetrics(wanted))
+              .build();
+      connection.admin(stub -> stub.createNamespace(request));
       notes.accept(
           "created namespace " + namespace + " with the metrics " + String.join(", ", metrics));
       return;
     }
-    List<String> known =
-        existing.get().getMetricsList().stream().map(MetricDefinition::getName).toList();
-    for (String metric : metrics) {
-      if (!known.contains(metric)) {
+    for (MetricDefinition metric : wanted) {
+      if (Namespaces.metric(existing.get(), metric.getName()).isEmpty()) {
         CreateMetricRequest request =
-            CreateMetricRequest.newBuilder()
-                .setNamespace(namespace)
-                .setMetric(MetricDefinition.newBuilder().setName(metric).addAllLabels(labels))
-                .build();
-        call(connection, stub -> stub.createMetric(request));
-        notes.accept("created metric " + metric + " in namespace " + namespace);
+            CreateMetricRequest.newBuilder().setNamespace(namespace).setMetric(metric).build();
+        connection.admin(stub -> stub.createMetric(request));
+        notes.accept("created metric " + metric.getName() + " in namespace " + namespace);
       }
     }
-  }
-
-  private static <T> T call(
-      ServerConnection connection, Function<AdminServiceBlockingStub, T> rpc) {
-    return connection.call(AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
   }
 }

@@ -8,7 +8,6 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
@@ -134,7 +133,7 @@ final class Replication {
   private <T> T poll(Function<AdminServiceBlockingStub, T> rpc) {
     return connection.callWithin(
         Duration.ofNanos(Math.max(deadlineNanos - System.nanoTime(), POLL_NANOS)),
-        AdminServiceGrpc.newBlockingStub(connection.channel()),
+        connection.adminStub(),
         rpc,
         failure -> console.note(failure.getMessage() + "; retrying"));
   }

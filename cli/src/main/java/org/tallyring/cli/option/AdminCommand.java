@@ -1,5 +1,7 @@
 package org.tallyring.cli.option;
 
+import java.util.Iterator;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -39,6 +41,16 @@ public abstract class AdminCommand extends ConsoleCommand {
   /** Makes one admin call. */
   public final <T> T callAdmin(Function<AdminServiceBlockingStub, T> rpc) {
     return connection().admin(rpc);
+  }
+
+  /** Consumes a stream of the admin service. See {@link ServerConnection#follow}. */
+  protected final <T> void follow(
+      Function<AdminServiceBlockingStub, Iterator<T>> rpc, Consumer<T> consumer) {
+    connection()
+        .follow(
+            () -> rpc.apply(connection().adminStub()),
+            consumer,
+            failure -> console.note(failure.getMessage() + "; reconnecting"));
   }
 
   /**

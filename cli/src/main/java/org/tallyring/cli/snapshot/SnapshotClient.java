@@ -11,7 +11,6 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.internal.v1.PortableBlock;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
@@ -52,7 +51,7 @@ public final class SnapshotClient {
     CreateSnapshotResponse[] last = {CreateSnapshotResponse.getDefaultInstance()};
     try (TaskProgress progress = progress("snapshot")) {
       connection.read(
-          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).createSnapshot(request),
+          () -> connection.adminStub().createSnapshot(request),
           response -> {
             progress.at(response.getRangesDone(), response.getRangesTotal());
             last[0] = response;
@@ -74,7 +73,7 @@ public final class SnapshotClient {
     try (SnapshotFileWriter file = SnapshotFileWriter.create(to)) {
       try (TaskProgress progress = progress("export")) {
         connection.read(
-            () -> AdminServiceGrpc.newBlockingStub(connection.channel()).exportSnapshot(request),
+            () -> connection.adminStub().exportSnapshot(request),
             response -> {
               write(file, response);
               progress.at(response.getPartsDone(), response.getPartsTotal());
@@ -154,7 +153,7 @@ public final class SnapshotClient {
     RestoreSnapshotResponse[] last = {RestoreSnapshotResponse.getDefaultInstance()};
     try (TaskProgress progress = progress("restore")) {
       connection.read(
-          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).restoreSnapshot(request),
+          () -> connection.adminStub().restoreSnapshot(request),
           response -> {
             progress.at(response.getPartsDone(), response.getPartsTotal());
             last[0] = response;

@@ -29,9 +29,7 @@ public final class SnapshotUpload {
   private @Nullable ByteString pending;
 
   SnapshotUpload(ServerConnection connection, String name, TaskProgress progress) {
-    this.exchange =
-        connection.exchange(
-            responses -> AdminServiceGrpc.newStub(connection.channel()).importSnapshot(responses));
+    this.exchange = connection.exchange(AdminServiceGrpc.getImportSnapshotMethod());
     this.name = name;
     this.progress = progress;
   }

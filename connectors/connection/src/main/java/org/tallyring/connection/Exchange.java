@@ -1,14 +1,10 @@
 package org.tallyring.connection;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
-import java.util.Objects;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeoutException;
 
 /**
  * A bidirectional stream on which each request waits for its response. Not thread-safe.
@@ -21,41 +17,12 @@ public final class Exchange<Q, R> {
   /** Long enough for the server to store one part of a snapshot. */
   private static final long RESPONSE_TIMEOUT_SECONDS = 120;
 
-  private record Result<R>(@Nullable R response, @Nullable StatusRuntimeException failure) {}
-
   private final HostPort server;
-  private final BlockingQueue<Result<R>> results = new ArrayBlockingQueue<>(16);
-  private final StreamObserver<Q> requests;
+  private final BlockingClientCall<Q, R> call;
 
-  Exchange(HostPort server, Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
+  Exchange(HostPort server, BlockingClientCall<Q, R> call) {
     this.server = server;
-    this.requests = rpc.apply(new Receiver());
-  }
-
-  private final class Receiver implements StreamObserver<R> {
-    @Override
-    public void onNext(R response) {
-      results.add(new Result<>(response, null));
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      results.add(
-          new Result<>(
-              null,
-              new StatusRuntimeException(
-                  Status.fromThrowable(failure), Status.trailersFromThrowable(failure))));
-    }
-
-    @Override
-    public void onCompleted() {
-      results.add(
-          new Result<>(
-              null,
-              Status.UNAVAILABLE
-                  .withDescription("the server ended the call")
-                  .asRuntimeException()));
-    }
+    this.call = call;
   }
 
   /**
@@ -64,16 +31,19 @@ public final class Exchange<Q, R> {
    * @throws ConnectorException if the call fails or times out
    */
   public R ask(Q message) {
-    requests.onNext(message);
     try {
-      Result<R> response = results.poll(RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      R response =
+          call.write(message, RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              ? call.read(RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              : null;
       if (response == null) {
-        throw ErrorAdvice.of(server, Status.DEADLINE_EXCEEDED.asRuntimeException());
+        throw Status.UNAVAILABLE.withDescription("the server ended the call").asException();
       }
-      if (response.failure() != null) {
-        throw ErrorAdvice.of(server, response.failure());
-      }
-      return Objects.requireNonNull(response.response());
+      return response;
+    } catch (StatusException e) {
+      throw ErrorAdvice.of(server, e.getStatus().asRuntimeException(e.getTrailers()));
+    } catch (TimeoutException e) {
+      throw ErrorAdvice.of(server, Status.DEADLINE_EXCEEDED.asRuntimeException());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ConnectorException.failed("interrupted");
@@ -82,6 +52,6 @@ public final class Exchange<Q, R> {
 
   /** Half-closes the stream. */
   public void end() {
-    requests.onCompleted();
+    call.halfClose();
   }
 }

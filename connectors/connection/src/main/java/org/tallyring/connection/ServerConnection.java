@@ -4,17 +4,19 @@ import static com.google.common.collect.Comparators.max;
 import static com.google.common.collect.Comparators.min;
 
 import com.google.common.base.Throwables;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.AbstractBlockingStub;
-import io.grpc.stub.StreamObserver;
+import io.grpc.stub.ClientCalls;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Iterator;
@@ -120,6 +122,11 @@ public final class ServerConnection implements AutoCloseable {
     return channel;
   }
 
+  /** Returns a stub of the admin service, for streams and {@link #callWithin}. */
+  public AdminServiceBlockingStub adminStub() {
+    return AdminServiceGrpc.newBlockingStub(channel);
+  }
+
   /**
    * Makes a unary call, over gRPC-Web if possible.
    *
@@ -155,7 +162,7 @@ public final class ServerConnection implements AutoCloseable {
 
   /** Calls the admin service through {@link #call}. */
   public <T> T admin(Function<AdminServiceBlockingStub, T> rpc) {
-    return call(AdminServiceGrpc.newBlockingStub(channel), rpc);
+    return call(adminStub(), rpc);
   }
 
   /**
@@ -296,9 +303,10 @@ public final class ServerConnection implements AutoCloseable {
    *
    * @throws ConnectorException if the server is unreachable
    */
-  public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
+  public <Q, R> Exchange<Q, R> exchange(MethodDescriptor<Q, R> method) {
     awaitConnected(timeouts.connection());
-    return new Exchange<>(server, rpc);
+    return new Exchange<>(
+        server, ClientCalls.blockingBidiStreamingCall(channel, method, CallOptions.DEFAULT));
   }
 
   /**

@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -88,9 +87,7 @@ final class CorrectionWatch implements AutoCloseable {
             .addKinds(EventKind.EVENT_KIND_SNAPSHOT_RESTORED);
     try {
       connection.follow(
-          () ->
-              AdminServiceGrpc.newBlockingStub(connection.channel())
-                  .watchEvents(request.setResumeToken(token).build()),
+          () -> connection.adminStub().watchEvents(request.setResumeToken(token).build()),
           this::handle,
           waiting -> {});
     } catch (ConnectorException e) {

@@ -15,7 +15,6 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.time.ProtoTimes;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
@@ -92,7 +91,7 @@ final class ExportedRankings {
         hasResponded
             ? connection.callWithin(
                 retryTimeout,
-                AdminServiceGrpc.newBlockingStub(connection.channel()),
+                connection.adminStub(),
                 admin -> admin.getNamespace(request),
                 onWaiting)
             : connection.admin(admin -> admin.getNamespace(request));

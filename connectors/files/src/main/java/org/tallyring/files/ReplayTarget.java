@@ -325,7 +325,7 @@ public record ReplayTarget(
 
   private <T> T callWithRetries(
       ServerConnection connection, Function<AdminServiceGrpc.AdminServiceBlockingStub, T> rpc) {
-    return callWithRetries(connection, AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
+    return callWithRetries(connection, connection.adminStub(), rpc);
   }
 
   private <S extends AbstractBlockingStub<S>, T> T callWithRetries(

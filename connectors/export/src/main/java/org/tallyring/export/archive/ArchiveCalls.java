@@ -16,7 +16,6 @@ import java.util.function.Supplier;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -37,7 +36,7 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
   private static final Duration FIRST_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
   <T> T call(Function<AdminServiceBlockingStub, T> rpc) {
-    return call(AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
+    return call(connection.adminStub(), rpc);
   }
 
   private <S extends AbstractBlockingStub<S>, T> T call(S stub, Function<S, T> rpc) {
