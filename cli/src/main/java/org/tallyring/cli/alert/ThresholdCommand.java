@@ -1,6 +1,7 @@
 package org.tallyring.cli.alert;
 
 import java.util.Optional;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Amounts;
@@ -8,13 +9,13 @@ import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ReportCommand;
-import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.topology.window.TimeSelection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -72,7 +73,10 @@ public final class ThresholdCommand {
 
     private void checkBeforeConnecting() {
       Optional.ofNullable(fields.text("key")).ifPresent(NameArguments::key);
-      Optional.ofNullable(fields.text("last")).ifPresent(WindowOptions::span);
+      String last = fields.text("last");
+      if (last != null && !TimeSelection.isSpan(DurationOption.parse("--last", last))) {
+        throw CliException.usage("--last", last, TimeSelection.SPAN_RULE);
+      }
       String limit = fields.text("limit");
       String rearm = fields.text("rearm_below");
       if (limit != null && Amounts.number("--limit", limit).signum() <= 0) {

@@ -80,11 +80,7 @@ public final class LogCommand extends ReportCommand {
     if (all != rangeIds.isEmpty()) {
       throw CliException.usage("RANGE", rangeIds, "range ids, or --all");
     }
-    for (int rangeId : rangeIds) {
-      if (rangeId < 0) {
-        throw CliException.usage("RANGE", rangeId, "0 or more");
-      }
-    }
+    NameArguments.checkRanges(rangeIds);
     if (from != null && rangeIds.size() != 1) {
       throw CliException.usage("--from", from, "one range only");
     }

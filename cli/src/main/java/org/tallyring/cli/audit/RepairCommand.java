@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
@@ -67,11 +68,7 @@ public final class RepairCommand extends ReportCommand {
       new TimeRepair(console, connection()).run(confirmation, output.format());
       return;
     }
-    for (int rangeId : rangeIds) {
-      if (rangeId < 0) {
-        throw CliException.usage("RANGE", rangeId, "0 or more");
-      }
-    }
+    NameArguments.checkRanges(rangeIds);
     boolean discarding = !discard.isEmpty() && !confirmation.isDryRun();
     if (discarding) {
       confirmation.require(

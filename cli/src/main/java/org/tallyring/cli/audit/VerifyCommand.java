@@ -3,8 +3,8 @@ package org.tallyring.cli.audit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
+import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.ReportCommand;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.proto.v1.Task;
@@ -30,11 +30,7 @@ public final class VerifyCommand extends ReportCommand {
 
   @Override
   public void run() {
-    for (int rangeId : rangeIds) {
-      if (rangeId < 0) {
-        throw CliException.usage("RANGE", rangeId, "0 or more");
-      }
-    }
+    NameArguments.checkRanges(rangeIds);
     VerificationPrinter printer = new VerificationPrinter(console, output.format());
     try (TaskProgress progress = console.progress("verify", "ranges")) {
       follow(

@@ -103,13 +103,9 @@ final class BackupDirectory {
    * Verifies the files of some namespaces, and returns them.
    *
    * @param selected empty for all namespaces
+   * @param withoutWebhooks whether to omit their webhooks
    * @throws CliException if the backup is incomplete or damaged, or lacks a selected namespace
    */
-  List<SavedNamespace> verify(List<String> selected) {
-    return verify(selected, /* withoutWebhooks= */ false);
-  }
-
-  /** As {@link #verify(List)}, and may omit the webhooks of the namespaces. */
   List<SavedNamespace> verify(List<String> selected, boolean withoutWebhooks) {
     Map<String, JsonNode> entries = readManifest();
     List<SavedNamespace> namespaces = new ArrayList<>();

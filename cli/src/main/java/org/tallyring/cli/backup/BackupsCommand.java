@@ -138,7 +138,7 @@ public final class BackupsCommand {
       Listing listing = new Listing("backups", "backup", "intact");
       boolean allIntact = true;
       if (store.isLocal() && selected == null && !BackupRepository.existsIn(Path.of(location))) {
-        new BackupDirectory(Path.of(location)).verify(List.of());
+        new BackupDirectory(Path.of(location)).verify(List.of(), /* withoutWebhooks= */ false);
         listing.add(location, true);
       } else {
         BackupRepository repository = new BackupRepository(store);

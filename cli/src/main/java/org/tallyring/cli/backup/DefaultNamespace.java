@@ -3,7 +3,6 @@ package org.tallyring.cli.backup;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import java.util.Collections;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.Namespaces;
@@ -61,7 +60,7 @@ final class DefaultNamespace {
   /** Fails unless the labels of each existing metric are a prefix of its labels in the backup. */
   void requireEditable() {
     for (MetricDefinition metric : wanted.getMetricsList()) {
-      MetricDefinition existing = find(present, metric.getName());
+      MetricDefinition existing = Namespaces.metric(present, metric.getName()).orElse(null);
       if (existing != null
           && Collections.indexOfSubList(metric.getLabelsList(), existing.getLabelsList()) != 0) {
         throw CliException.failed(
@@ -70,13 +69,6 @@ final class DefaultNamespace {
                 + " other namespaces with --namespace, or restore into a new cluster");
       }
     }
-  }
-
-  private static @Nullable MetricDefinition find(NamespaceDefinition namespace, String metric) {
-    return namespace.getMetricsList().stream()
-        .filter(each -> each.getName().equals(metric))
-        .findAny()
-        .orElse(null);
   }
 
   /** Creates the backup's metrics, after removing the rules and limits that could prevent that. */
@@ -103,7 +95,7 @@ final class DefaultNamespace {
     restoreDurations();
     wanted.getMetricsList().forEach(this::restore);
     for (MetricDefinition metric : present.getMetricsList()) {
-      if (find(wanted, metric.getName()) == null) {
+      if (Namespaces.metric(wanted, metric.getName()).isEmpty()) {
         cluster.callAdmin(
             stub ->
                 stub.deleteMetric(
@@ -133,7 +125,7 @@ final class DefaultNamespace {
   }
 
   private void restore(MetricDefinition metric) {
-    MetricDefinition existing = find(present, metric.getName());
+    MetricDefinition existing = Namespaces.metric(present, metric.getName()).orElse(null);
     if (existing == null) {
       cluster.callAdmin(
           stub -> stub.createMetric(CreateMetricRequest.newBuilder().setMetric(metric).build()));

@@ -4,11 +4,8 @@ import java.time.Duration;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.time.DurationText;
 
-/** Parses and formats the durations in arguments and configuration files. */
+/** Parses the durations in arguments and configuration files. */
 public final class DurationOption {
-
-  /** The accepted syntax, for error messages. */
-  public static final String RULE = DurationText.RULE;
 
   private DurationOption() {}
 
@@ -22,14 +19,16 @@ public final class DurationOption {
     try {
       return DurationText.parse(text);
     } catch (IllegalArgumentException malformed) {
-      throw CliException.usage(name, text, RULE);
+      throw CliException.usage(name, text, DurationText.RULE);
     }
   }
 
-  /**
-   * Returns the shortest text that {@link #parse} reads as this duration, in whole milliseconds.
-   */
-  public static String format(Duration duration) {
-    return DurationText.format(duration);
+  /** As {@link #parse}, for a duration that must not be 0. */
+  public static Duration positive(String name, String text) {
+    Duration duration = parse(name, text);
+    if (duration.isZero()) {
+      throw CliException.usage(name, text, DurationText.RULE);
+    }
+    return duration;
   }
 }

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.time.DurationText;
 import org.tallyring.topology.name.NameRules;
 
 /**
@@ -133,11 +134,11 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
   static Setting<Duration> duration(String key, Duration defaultValue, Duration min) {
     return new Setting<>(
         key,
-        DurationOption.format(defaultValue),
+        DurationText.format(defaultValue),
         (name, value) -> {
           Duration duration = DurationOption.parse(name, value);
           if (duration.compareTo(min) < 0) {
-            throw CliException.usage(name, value, "at least " + DurationOption.format(min));
+            throw CliException.usage(name, value, "at least " + DurationText.format(min));
           }
           return duration;
         });

@@ -127,10 +127,7 @@ public final class ReplayCommand extends ConsoleCommand {
   @Override
   public void run() {
 
-    Duration limit = DurationOption.parse("--deadline", deadline);
-    if (limit.isZero()) {
-      throw CliException.usage("--deadline", deadline, DurationOption.RULE);
-    }
+    Duration limit = DurationOption.positive("--deadline", deadline);
     String namespaceName = namespace.name();
 
     boolean showsProgress = console.terminal().err();

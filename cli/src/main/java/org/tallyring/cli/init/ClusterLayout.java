@@ -54,12 +54,19 @@ public final class ClusterLayout {
   private String addZookeepers() {
     List<String> peers = new ArrayList<>();
     for (int i = 0; i < spec.zookeepers(); i++) {
-      HostPort quorum = new HostPort(host(i), ports.zookeeperQuorum(host(i), indexOnHost(i)));
-      peers.add((i + 1) + "@" + quorum + ":" + ports.zookeeperElection(host(i), indexOnHost(i)));
+      HostPort quorum =
+          new HostPort(host(i), ports.take(host(i), HostPorts.ZOOKEEPER_QUORUM + indexOnHost(i)));
+      peers.add(
+          (i + 1)
+              + "@"
+              + quorum
+              + ":"
+              + ports.take(host(i), HostPorts.ZOOKEEPER_ELECTION + indexOnHost(i)));
     }
     List<HostPort> addresses = new ArrayList<>();
     for (int i = 0; i < spec.zookeepers(); i++) {
-      HostPort address = new HostPort(host(i), ports.zookeeper(host(i), indexOnHost(i)));
+      HostPort address =
+          new HostPort(host(i), ports.take(host(i), HostPorts.ZOOKEEPER + indexOnHost(i)));
       Map<String, Object> settings = new LinkedHashMap<>();
       settings.put("zookeeper.data-dir", data("zookeeper", i));
       if (origin != null) {
@@ -72,7 +79,8 @@ public final class ClusterLayout {
         settings.put("zookeeper.servers", String.join(", ", peers));
       }
       settings.put("metrics.host", address.host());
-      settings.put("metrics.port", ports.zookeeperMetrics(host(i), indexOnHost(i)));
+      settings.put(
+          "metrics.port", ports.take(host(i), HostPorts.ZOOKEEPER_METRICS + indexOnHost(i)));
       addTls(settings);
       if (spec.security() != null) {
         // Also for a single server, which may later join an ensemble.
@@ -86,7 +94,8 @@ public final class ClusterLayout {
 
   private void addBookies(String zookeepers) {
     for (int i = 0; i < spec.bookies(); i++) {
-      HostPort address = new HostPort(host(i), ports.bookie(host(i), indexOnHost(i)));
+      HostPort address =
+          new HostPort(host(i), ports.take(host(i), HostPorts.BOOKIE + indexOnHost(i)));
       Map<String, Object> settings = new LinkedHashMap<>();
       settings.put("bookie.id", name("bookie", i));
       settings.put("bookie.host", address.host());
@@ -102,7 +111,7 @@ public final class ClusterLayout {
       }
       settings.put("zookeeper.connect", zookeepers);
       settings.put("metrics.host", address.host());
-      settings.put("metrics.port", ports.bookieMetrics(host(i), indexOnHost(i)));
+      settings.put("metrics.port", ports.take(host(i), HostPorts.BOOKIE_METRICS + indexOnHost(i)));
       addTls(settings);
       add("bookie", "bookie", i, address, settings);
     }
@@ -112,7 +121,7 @@ public final class ClusterLayout {
   private String addShards(String zookeepers) {
     List<HostPort> addresses = new ArrayList<>();
     for (int i = 0; i < spec.shards(); i++) {
-      HostPort address = new HostPort(host(i), ports.shard(host(i), i + 1));
+      HostPort address = new HostPort(host(i), ports.take(host(i), i + 1));
       Map<String, Object> settings = new LinkedHashMap<>();
       settings.put("shard.id", name("shard", i));
       settings.put("shard.host", address.host());
@@ -125,7 +134,7 @@ public final class ClusterLayout {
       }
       settings.putAll(spec.shardSettings());
       settings.put("metrics.host", address.host());
-      settings.put("metrics.port", ports.shardMetrics(host(i), i + 1));
+      settings.put("metrics.port", ports.take(host(i), HostPorts.SHARD_METRICS + i + 1));
       addTlsAndAuth(settings);
       SecurityDirectory security = spec.security();
       if (security != null) {

@@ -18,14 +18,14 @@ final class HostPorts {
   /** An upper bound of all offsets. */
   static final int SPAN = 500;
 
-  private static final int ZOOKEEPER = 20;
+  static final int ZOOKEEPER = 20;
   private static final int MORE_AGGREGATORS = 100;
-  private static final int ZOOKEEPER_QUORUM = 120;
-  private static final int ZOOKEEPER_ELECTION = 130;
-  private static final int BOOKIE = 200;
-  private static final int SHARD_METRICS = 300;
-  private static final int ZOOKEEPER_METRICS = 140;
-  private static final int BOOKIE_METRICS = 400;
+  static final int ZOOKEEPER_QUORUM = 120;
+  static final int ZOOKEEPER_ELECTION = 130;
+  static final int BOOKIE = 200;
+  static final int SHARD_METRICS = 300;
+  static final int ZOOKEEPER_METRICS = 140;
+  static final int BOOKIE_METRICS = 400;
 
   private final int base;
   private final Set<HostPort> taken = new HashSet<>();
@@ -38,39 +38,8 @@ final class HostPorts {
     return take(host, indexOnHost == 0 ? 0 : MORE_AGGREGATORS + indexOnHost);
   }
 
-  int shard(String host, int number) {
-    return take(host, number);
-  }
-
-  int shardMetrics(String host, int number) {
-    return take(host, SHARD_METRICS + number);
-  }
-
-  int zookeeper(String host, int indexOnHost) {
-    return take(host, ZOOKEEPER + indexOnHost);
-  }
-
-  int zookeeperQuorum(String host, int indexOnHost) {
-    return take(host, ZOOKEEPER_QUORUM + indexOnHost);
-  }
-
-  int zookeeperElection(String host, int indexOnHost) {
-    return take(host, ZOOKEEPER_ELECTION + indexOnHost);
-  }
-
-  int zookeeperMetrics(String host, int indexOnHost) {
-    return take(host, ZOOKEEPER_METRICS + indexOnHost);
-  }
-
-  int bookieMetrics(String host, int indexOnHost) {
-    return take(host, BOOKIE_METRICS + indexOnHost);
-  }
-
-  int bookie(String host, int indexOnHost) {
-    return take(host, BOOKIE + indexOnHost);
-  }
-
-  private int take(String host, int offset) {
+  /** Returns the port at an offset: that of a role, plus the index or number of its process. */
+  int take(String host, int offset) {
     HostPort address = new HostPort(host, base + offset);
     if (!taken.add(address)) {
       throw CliException.usage(

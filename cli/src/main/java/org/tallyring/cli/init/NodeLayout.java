@@ -28,9 +28,10 @@ final class NodeLayout {
     List<String> chosen = spec.zones().interleave(spec.hosts()).subList(0, spec.zookeepers());
     voters = spec.hosts().stream().filter(chosen::contains).toList();
     for (String host : voters) {
-      clientAddresses.add(new HostPort(host, ports.zookeeper(host, 0)).toString());
-      HostPort quorum = new HostPort(host, ports.zookeeperQuorum(host, 0));
-      peers.add((peers.size() + 1) + "@" + quorum + ":" + ports.zookeeperElection(host, 0));
+      clientAddresses.add(new HostPort(host, ports.take(host, HostPorts.ZOOKEEPER)).toString());
+      HostPort quorum = new HostPort(host, ports.take(host, HostPorts.ZOOKEEPER_QUORUM));
+      peers.add(
+          (peers.size() + 1) + "@" + quorum + ":" + ports.take(host, HostPorts.ZOOKEEPER_ELECTION));
     }
   }
 

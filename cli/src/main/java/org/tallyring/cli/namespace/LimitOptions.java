@@ -1,14 +1,14 @@
 package org.tallyring.cli.namespace;
 
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.NamespaceLimits;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Spec;
 
 /** The options that set a namespace's limits. */
 final class LimitOptions {
@@ -16,73 +16,56 @@ final class LimitOptions {
   private static final String NONE = "none";
   private static final List<String> SIZE_UNITS = List.of("KiB", "MiB", "GiB", "TiB");
 
-  @Option(
-      names = "--max-rate",
-      paramLabel = "N",
-      description = "The rate limit in increments per second, or none. Initially none.")
-  private @Nullable String maxRate;
+  private final Map<NamespaceLimit, OptionSpec> options = new EnumMap<>(NamespaceLimit.class);
 
-  @Option(
-      names = "--max-keys",
-      paramLabel = "N",
-      description =
-          "The maximum number of keys, or none. At the limit, existing keys still count."
-              + " Initially none.")
-  private @Nullable String maxKeys;
+  /** Picocli calls this when it adds the mixin to a command. */
+  @Spec
+  void addTo(CommandSpec mixin) {
+    for (NamespaceLimit limit : NamespaceLimit.values()) {
+      OptionSpec option =
+          OptionSpec.builder(DefinitionOptions.optionName(limit.text()))
+              .type(String.class)
+              .paramLabel(limit == NamespaceLimit.MAX_MEMORY ? "SIZE" : "N")
+              .description(help(limit) + " Initially none.")
+              .build();
+      options.put(limit, option);
+      mixin.addOption(option);
+    }
+  }
 
-  @Option(
-      names = "--max-metrics",
-      paramLabel = "N",
-      description =
-          "The maximum number of metrics, or none. A namespace never has more than 64."
-              + " Initially none.")
-  private @Nullable String maxMetrics;
-
-  @Option(
-      names = "--max-watchers",
-      paramLabel = "N",
-      description =
-          "The maximum number of subscribers to rankings and events, or none. Initially none.")
-  private @Nullable String maxWatchers;
-
-  @Option(
-      names = "--max-bytes-in-flight",
-      paramLabel = "N",
-      description =
-          "The maximum size of unacknowledged increments in bytes, or none. Initially none.")
-  private @Nullable String maxBytesInFlight;
-
-  @Option(
-      names = "--max-memory",
-      paramLabel = "SIZE",
-      description =
-          "The maximum heap on all shards together, such as 200MiB, or none. Initially none.")
-  private @Nullable String maxMemory;
+  private static String help(NamespaceLimit limit) {
+    return switch (limit) {
+      case MAX_RATE -> "The rate limit in increments per second, or none.";
+      case MAX_KEYS ->
+          "The maximum number of keys, or none. At the limit, existing keys still count.";
+      case MAX_METRICS ->
+          "The maximum number of metrics, or none. A namespace never has more than 64.";
+      case MAX_WATCHERS -> "The maximum number of subscribers to rankings and events, or none.";
+      case MAX_BYTES_IN_FLIGHT ->
+          "The maximum size of unacknowledged increments in bytes, or none.";
+      case MAX_MEMORY -> "The maximum heap on all shards together, such as 200MiB, or none.";
+    };
+  }
 
   /** Returns the limits that are set to a number. */
   NamespaceLimits limits() {
     NamespaceLimits.Builder limits = NamespaceLimits.newBuilder();
-    given()
-        .forEach(
-            (limit, value) -> {
-              if (!value.equals(NONE)) {
-                limit.set(limits, number(limit, value));
-              }
-            });
+    options.forEach(
+        (limit, option) -> {
+          String value = option.getValue();
+          if (value != null && !value.equals(NONE)) {
+            limit.set(limits, number(limit, value));
+          }
+        });
     return limits.build();
   }
 
   /** Returns the names of the limits that are set to {@code none}. */
   List<String> removed() {
-    List<String> removed = new ArrayList<>();
-    given()
-        .forEach(
-            (limit, value) -> {
-              if (value.equals(NONE)) {
-                removed.add(limit.text());
-              }
-            });
-    return removed;
+    return options.entrySet().stream()
+        .filter(option -> NONE.equals(option.getValue().getValue()))
+        .map(option -> option.getKey().text())
+        .toList();
   }
 
   private static long number(NamespaceLimit limit, String value) {
@@ -108,23 +91,5 @@ final class LimitOptions {
     int power = SIZE_UNITS.indexOf(size.substring(unitStart)) + 1;
     String digits = power == 0 ? size : size.substring(0, unitStart).strip();
     return Math.multiplyExact(Long.parseLong(digits), 1L << (10 * power));
-  }
-
-  private Map<NamespaceLimit, String> given() {
-    Map<NamespaceLimit, String> given = new EnumMap<>(NamespaceLimit.class);
-    put(given, NamespaceLimit.MAX_RATE, maxRate);
-    put(given, NamespaceLimit.MAX_KEYS, maxKeys);
-    put(given, NamespaceLimit.MAX_METRICS, maxMetrics);
-    put(given, NamespaceLimit.MAX_WATCHERS, maxWatchers);
-    put(given, NamespaceLimit.MAX_BYTES_IN_FLIGHT, maxBytesInFlight);
-    put(given, NamespaceLimit.MAX_MEMORY, maxMemory);
-    return given;
-  }
-
-  private static void put(
-      Map<NamespaceLimit, String> given, NamespaceLimit limit, @Nullable String value) {
-    if (value != null) {
-      given.put(limit, value);
-    }
   }
 }

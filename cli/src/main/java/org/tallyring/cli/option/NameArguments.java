@@ -1,11 +1,12 @@
 package org.tallyring.cli.option;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 
-/** Validates the names and keys in arguments before any request is sent. */
+/** Validates the names, keys and range ids in arguments before any request is sent. */
 public final class NameArguments {
 
   private NameArguments() {}
@@ -41,6 +42,15 @@ public final class NameArguments {
    */
   public static byte[] user(String user) {
     return checked("user", user.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Rejects a negative range id. */
+  public static void checkRanges(List<Integer> rangeIds) {
+    for (int rangeId : rangeIds) {
+      if (rangeId < 0) {
+        throw CliException.usage("RANGE", rangeId, "0 or more");
+      }
+    }
   }
 
   private static byte[] checked(String name, byte[] bytes) {

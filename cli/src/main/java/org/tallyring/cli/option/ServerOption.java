@@ -1,10 +1,8 @@
 package org.tallyring.cli.option;
 
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.connection.Timeouts;
-import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 
 /** The server address, credentials and {@code --timeout} of a client command. */
@@ -20,13 +18,8 @@ public final class ServerOption extends ServerAddressOption {
 
   @Override
   public Timeouts timeouts() {
-    if (timeout == null) {
-      return Timeouts.DEFAULT;
-    }
-    Duration limit = DurationOption.parse("--timeout", timeout);
-    if (limit.isZero()) {
-      throw CliException.usage("--timeout", timeout, DurationOption.RULE);
-    }
-    return Timeouts.of(limit);
+    return timeout == null
+        ? Timeouts.DEFAULT
+        : Timeouts.of(DurationOption.positive("--timeout", timeout));
   }
 }

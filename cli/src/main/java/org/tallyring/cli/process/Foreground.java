@@ -36,16 +36,7 @@ public final class Foreground {
 
   /** Waits for a shutdown signal, then closes the server. */
   public static void run(AutoCloseable server) {
-    run(server, Duration.ZERO);
-  }
-
-  /**
-   * As {@link #run(AutoCloseable)}, for a server that has work to finish before it stops.
-   *
-   * @param drainTimeout the time for that work, which is added to the shutdown timeout
-   */
-  public static void run(AutoCloseable server, Duration drainTimeout) {
-    run(server, drainTimeout, new CompletableFuture<>());
+    run(server, new CompletableFuture<>());
   }
 
   /**
@@ -59,7 +50,12 @@ public final class Foreground {
     run(server, Duration.ZERO, end);
   }
 
-  /** As {@link #run(AutoCloseable, Duration)}, for a server that can also fail. */
+  /**
+   * As {@link #run(AutoCloseable, CompletableFuture)}, for a server that has work to finish before
+   * it stops.
+   *
+   * @param drainTimeout the time for that work, which is added to the shutdown timeout
+   */
   public static void run(AutoCloseable server, Duration drainTimeout, CompletableFuture<Void> end) {
     Foreground foreground = new Foreground(SHUTDOWN_TIMEOUT.plus(drainTimeout));
     Runtime.getRuntime().addShutdownHook(new Thread(foreground::onShutdown, "stop"));

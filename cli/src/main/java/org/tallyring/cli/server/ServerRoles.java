@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.tallyring.access.ServerSecurity;
@@ -40,6 +39,7 @@ import org.tallyring.node.StandaloneSettings;
 import org.tallyring.node.zookeeper.QuorumTls;
 import org.tallyring.node.zookeeper.ZooKeeperPeer;
 import org.tallyring.node.zookeeper.ZooKeeperSettings;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings.NodeRoles;
@@ -61,8 +61,8 @@ public final class ServerRoles implements Roles {
 
   @Override
   public void standalone(StandaloneOptions options) {
-    println("data: " + options.data().toAbsolutePath().normalize());
-    println(
+    console.println("data: " + options.data().toAbsolutePath().normalize());
+    console.println(
         "replicas: 1; acknowledged counts survive a process or system crash, but not the"
             + " loss of the disk");
     StartedParts started = new StartedParts();
@@ -81,8 +81,9 @@ public final class ServerRoles implements Roles {
         directory.warnings(certificateNames(address), Instant.now()).forEach(console::note);
         security = SecuritySetup.standalone(directory, options.data().resolve("audit.log"));
         login = Login.asAdmin(directory.authority(), directory.adminToken());
-        println("export TALLY_CA=" + directory.authority().toAbsolutePath().normalize());
-        println("export TALLY_TOKEN_FILE=" + directory.adminToken().toAbsolutePath().normalize());
+        console.println("export TALLY_CA=" + directory.authority().toAbsolutePath().normalize());
+        console.println(
+            "export TALLY_TOKEN_FILE=" + directory.adminToken().toAbsolutePath().normalize());
       }
       StandaloneCluster cluster =
           StandaloneCluster.start(
@@ -100,9 +101,9 @@ public final class ServerRoles implements Roles {
       started.push(cluster);
       failure = cluster.failure();
       if (options.ranges() != null && cluster.ranges() != options.ranges()) {
-        println("ranges: " + cluster.ranges() + ", fixed when the data was created");
+        console.println("ranges: " + cluster.ranges() + ", fixed when the data was created");
       }
-      println("tallyring is ready: " + scheme(security) + cluster.server());
+      console.println("tallyring is ready: " + scheme(security) + cluster.server());
       if (options.demo()) {
         started.push(Demo.start(console, cluster.server(), login));
       }
@@ -215,7 +216,7 @@ public final class ServerRoles implements Roles {
           CompletableFuture<Void> serving = servers.startZooKeeper(prepare(config, addresses));
           serveMetrics(servers, config.metricsHost(), config.metricsPort());
           if (voters > 1) {
-            println(
+            console.println(
                 "%s is started; waiting for a quorum of %d of %d servers"
                     .formatted(name, voters / 2 + 1, voters));
           }
@@ -373,10 +374,7 @@ public final class ServerRoles implements Roles {
   private static CompletableFuture<Void> explained(CompletableFuture<Void> end) {
     return end.exceptionally(
         failure -> {
-          Throwable cause =
-              failure instanceof CompletionException && failure.getCause() != null
-                  ? failure.getCause()
-                  : failure;
+          Throwable cause = Errors.unwrap(failure);
           throw CliException.failed(String.valueOf(cause.getMessage()), cause);
         });
   }
@@ -385,12 +383,8 @@ public final class ServerRoles implements Roles {
     return security.certificates() == null ? "http://" : "https://";
   }
 
-  private void println(String line) {
-    console.println(line);
-  }
-
   private void printReady(String name, String host, int port) {
-    println(name + " is ready: " + host + ":" + port);
+    console.println(name + " is ready: " + host + ":" + port);
   }
 
   private static CliException notStarted(String role, Exception cause, ListeningPort... ports) {

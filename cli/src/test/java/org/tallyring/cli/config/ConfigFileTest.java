@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.time.DurationText;
 
 final class ConfigFileTest {
 
@@ -136,7 +137,7 @@ final class ConfigFileTest {
   void durationsRoundTripInTheirShortestForm(String text, String shortest) {
     Duration span = DurationOption.parse("span", text);
 
-    assertThat(DurationOption.format(span)).isEqualTo(shortest);
+    assertThat(DurationText.format(span)).isEqualTo(shortest);
     assertThat(DurationOption.parse("span", shortest)).isEqualTo(span);
   }
 
