@@ -50,10 +50,6 @@ final class CountTable {
     return byMetric[0].length;
   }
 
-  String key(int rank) {
-    return ZipfKeys.key(rank);
-  }
-
   long count(int metric, int rank) {
     return byMetric[metric][rank];
   }

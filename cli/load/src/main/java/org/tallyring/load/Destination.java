@@ -2,6 +2,9 @@ package org.tallyring.load;
 
 import java.util.List;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.client.WindowSelection;
+import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.topology.window.WindowLevel;
 
 /**
  * The cluster and namespace that receive a load, and how they are called.
@@ -56,5 +59,15 @@ public record Destination(
   /** A client builder for this destination. */
   TallyringClient.Builder client() {
     return visitor.clients().apply(TallyringClient.builder()).servers(server).namespace(namespace);
+  }
+
+  /** The request for the top keys of the first metric in the current hour. */
+  GetTopKRequest currentRanking(int k) {
+    return GetTopKRequest.newBuilder()
+        .setNamespace(namespace)
+        .setMetric(metrics.get(0))
+        .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
+        .setK(k)
+        .build();
   }
 }

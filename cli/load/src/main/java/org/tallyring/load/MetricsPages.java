@@ -80,11 +80,8 @@ public final class MetricsPages implements Supplier<ServerFigures> {
   }
 
   private static @Nullable Double sum(List<String> pages, String name) {
-    List<OptionalDouble> reported =
-        pages.stream().map(page -> sum(page, name)).filter(OptionalDouble::isPresent).toList();
-    return reported.isEmpty()
-        ? null
-        : reported.stream().mapToDouble(OptionalDouble::getAsDouble).sum();
+    OptionalDouble sum = sum(String.join("\n", pages), name);
+    return sum.isEmpty() ? null : sum.getAsDouble();
   }
 
   /** The sum of a metric's samples over all labels. */

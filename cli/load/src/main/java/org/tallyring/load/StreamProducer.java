@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
@@ -18,7 +19,7 @@ import org.tallyring.load.keys.ZipfKeys;
  * million precomputed keys would cause cache misses that would be attributed to the library. Unless
  * callers wait, only increments whose latency is sampled have a future.
  */
-final class StreamProducer implements TallyringTarget.Transport {
+final class StreamProducer implements Target {
 
   /** Less than 0.1 ms at several million increments per second. */
   private static final int BURST = 256;
@@ -40,11 +41,13 @@ final class StreamProducer implements TallyringTarget.Transport {
 
   private final Destination destination;
   private final Outcomes outcomes;
+  private final Supplier<ServerFigures> usage;
   private final List<TallyringClient> clients = new ArrayList<>();
 
-  StreamProducer(Destination destination, Outcomes outcomes) {
+  StreamProducer(Destination destination, Outcomes outcomes, Supplier<ServerFigures> usage) {
     this.destination = destination;
     this.outcomes = outcomes;
+    this.usage = usage;
     for (int i = 0; i < destination.connections(); i++) {
       clients.add(destination.client().onFailure(this::failed).build());
     }
@@ -67,6 +70,11 @@ final class StreamProducer implements TallyringTarget.Transport {
         .map(TallyringClient::totals)
         .mapToLong(totals -> totals.applied() + totals.duplicate())
         .sum();
+  }
+
+  @Override
+  public ServerFigures figures() {
+    return usage.get();
   }
 
   private void failed(RecordFailure failure) {

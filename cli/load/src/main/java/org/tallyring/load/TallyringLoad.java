@@ -33,13 +33,15 @@ public record TallyringLoad(
     if (plan.fill() && destination.style() != CallStyle.PIPELINED) {
       // The fill is not measured, and a million keys would take minutes with individual calls.
       try (Target streams =
-          TallyringTarget.open(
-              destination.withOnePipelinedClient(), plan.keys(), outcomes, usage)) {
+          new StreamProducer(destination.withOnePipelinedClient(), outcomes, usage)) {
         new LoadRun(plan, streams, outcomes, Clock.SYSTEM, watcher).fill();
       }
       plan = plan.alreadyFilled();
     }
-    try (Target target = TallyringTarget.open(destination, plan.keys(), outcomes, usage)) {
+    try (Target target =
+        destination.style() == CallStyle.UNARY
+            ? UnaryProducer.open(destination, plan.keys(), outcomes, usage)
+            : new StreamProducer(destination, outcomes, usage)) {
       LoadRun run = new LoadRun(plan, target, outcomes, Clock.SYSTEM, watcher);
       for (int i = 0; i < reading.readers(); i++) {
         run.addWorker(new TopKReader(destination, reading, i, outcomes));

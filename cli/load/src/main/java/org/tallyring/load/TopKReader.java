@@ -5,14 +5,12 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.client.WindowSelection;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.GetTopKResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
-import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Reads the current hour's ranking on schedule, over its own connection.
@@ -66,13 +64,7 @@ final class TopKReader implements Worker {
     private final Clock clock;
     private final NetworkLoop loop;
     private final Schedule schedule;
-    private final GetTopKRequest request =
-        GetTopKRequest.newBuilder()
-            .setNamespace(destination.namespace())
-            .setMetric(destination.metrics().get(0))
-            .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
-            .setK(plan.k())
-            .build();
+    private final GetTopKRequest request = destination.currentRanking(plan.k());
     private long readsStarted;
 
     ReadLoop(TopKServiceStub stub, Window window, Clock clock, NetworkLoop loop) {

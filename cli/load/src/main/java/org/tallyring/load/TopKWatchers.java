@@ -5,13 +5,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import org.tallyring.client.WindowSelection;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.WatchTopKResponse;
-import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Subscribes to the current hour's ranking for the duration of the load, with 500 watches per
@@ -33,13 +31,7 @@ final class TopKWatchers implements Worker {
 
   @Override
   public void work(Window window, Clock clock) throws InterruptedException {
-    GetTopKRequest request =
-        GetTopKRequest.newBuilder()
-            .setNamespace(destination.namespace())
-            .setMetric(destination.metrics().get(0))
-            .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
-            .setK(plan.k())
-            .build();
+    GetTopKRequest request = destination.currentRanking(plan.k());
     CountDownLatch done = new CountDownLatch(1);
     List<ShardChannels> connections = new ArrayList<>();
     try (NetworkLoop loop = NetworkLoop.start("watchers")) {

@@ -11,6 +11,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
@@ -27,20 +28,23 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
  * Sends one {@code Record} call per increment, as a client in another language would: without
  * routing by key and without a request id. The channels are assigned to the shards round-robin.
  */
-final class UnaryProducer implements TallyringTarget.Transport {
+final class UnaryProducer implements Target {
 
   private static final int DEADLINE_SECONDS = 30;
 
   private final Destination destination;
   private final Outcomes outcomes;
+  private final Supplier<ServerFigures> usage;
   private final List<ChannelCache> caches = new ArrayList<>();
   private final List<Channel> channels = new ArrayList<>();
   private final ByteString[] keys;
   private final LongAdder acknowledged = new LongAdder();
 
-  private UnaryProducer(Destination destination, int keys, Outcomes outcomes) {
+  private UnaryProducer(
+      Destination destination, int keys, Outcomes outcomes, Supplier<ServerFigures> usage) {
     this.destination = destination;
     this.outcomes = outcomes;
+    this.usage = usage;
     this.keys = new ByteString[keys];
     for (int rank = 0; rank < keys; rank++) {
       this.keys[rank] = ByteString.copyFromUtf8(ZipfKeys.key(rank));
@@ -48,10 +52,11 @@ final class UnaryProducer implements TallyringTarget.Transport {
   }
 
   /** Discovers the shards through the server and opens the channels to them. */
-  static UnaryProducer open(Destination destination, int keys, Outcomes outcomes) {
+  static UnaryProducer open(
+      Destination destination, int keys, Outcomes outcomes, Supplier<ServerFigures> usage) {
     Credentials credentials = destination.visitor().credentials();
     List<String> shards = shards(destination.server(), credentials);
-    UnaryProducer producer = new UnaryProducer(destination, keys, outcomes);
+    UnaryProducer producer = new UnaryProducer(destination, keys, outcomes, usage);
     for (int i = 0; i < destination.connections(); i++) {
       // A cache has only one connection per address.
       ChannelCache cache = cache(credentials);
@@ -99,6 +104,11 @@ final class UnaryProducer implements TallyringTarget.Transport {
   @Override
   public long acknowledged() {
     return acknowledged.sum();
+  }
+
+  @Override
+  public ServerFigures figures() {
+    return usage.get();
   }
 
   @Override

@@ -2,6 +2,7 @@ package org.tallyring.load;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.tallyring.load.keys.ZipfKeys;
 
 /**
  * A comparison of every key's count with the sent increments.
@@ -48,7 +49,7 @@ public record Verification(long keys, long differing, List<Difference> first) {
         if (counted < min || counted > max) {
           differing++;
           if (first.size() < MAX_REPORTED) {
-            first.add(new Difference(metric, after.key(rank), min, max, counted));
+            first.add(new Difference(metric, ZipfKeys.key(rank), min, max, counted));
           }
         }
       }
