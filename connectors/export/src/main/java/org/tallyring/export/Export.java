@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -280,7 +280,7 @@ final class Export {
                 series.missing().add(new ExportedSeries.MissingWindow(stored, 0));
               }
             });
-    Collections.sort(series.missing());
+    series.missing().sort(Comparator.comparing(ExportedSeries.MissingWindow::window));
   }
 
   private boolean isFrozen(MetricWindow window) {

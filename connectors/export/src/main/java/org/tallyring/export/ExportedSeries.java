@@ -18,13 +18,7 @@ public final class ExportedSeries {
    *
    * @param revision the revision when the window was probed; it may have risen since
    */
-  record MissingWindow(MetricWindow window, long revision) implements Comparable<MissingWindow> {
-
-    @Override
-    public int compareTo(MissingWindow other) {
-      return window.compareTo(other.window);
-    }
-  }
+  record MissingWindow(MetricWindow window, long revision) {}
 
   ExportedSeries(MetricWindow latestFinal) {
     this.first = latestFinal;

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -28,6 +30,7 @@ import org.tallyring.mapping.NumberReader;
 import org.tallyring.mapping.RowHandler;
 import org.tallyring.mapping.RowTimes;
 import org.tallyring.mapping.time.DateHours;
+import org.tallyring.mapping.time.TimeFormat;
 import org.tallyring.topology.name.LabelRules;
 
 /** The input files of an import with their detected formats. Inspects them before the import. */
@@ -334,7 +337,10 @@ final class CheckedFiles {
     return forms.keySet().stream().anyMatch(file -> !file.isRegular() && !file.isFollowed());
   }
 
-  /** Whether a row is older than a time. Only the start of a stream is searched. */
+  /**
+   * Whether a row is older than a time. This costs an import with {@code --create} an extra pass.
+   * Of a stream, only the first 64 KiB are searched.
+   */
   boolean hasTimeBefore(long millis) {
     RowTimes times = plan.columns().rows().times();
     if (times.start() != null && times.start() >= millis) {
@@ -343,11 +349,23 @@ final class CheckedFiles {
     if (times.at() != null && times.at() < millis) {
       return true;
     }
-    OldRowFinder finder = new OldRowFinder(millis);
+    AtomicBoolean found = new AtomicBoolean();
     forEachFile(
-        (file, form, content) ->
-            inspect(file, form, content, finder.reading(plan.newTimeFormat(form)), finder::found));
-    return finder.found();
+        (file, form, content) -> {
+          TimeFormat format = plan.newTimeFormat(form);
+          RowHandler finder =
+              row -> {
+                try {
+                  if (row.time() != null && format.millis(row.time()) < millis) {
+                    found.set(true);
+                  }
+                } catch (DateTimeException invalid) {
+                  // The import rejects the row.
+                }
+              };
+          inspect(file, form, content, finder, found::get);
+        });
+    return found.get();
   }
 
   /** Reads a file before the import. It must not consume content that is a stream. */

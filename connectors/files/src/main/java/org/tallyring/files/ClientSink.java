@@ -25,7 +25,7 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
  * Records rows asynchronously through the client library, which retries unacknowledged requests. If
  * it exhausts its retries, the import stops, because later rows would fail too.
  */
-final class ClientSink implements IncrementSink {
+final class ClientSink implements IncrementSink, AutoCloseable {
 
   /**
    * Bounds the rows that are retained to report the line of a rejection. The client does not carry

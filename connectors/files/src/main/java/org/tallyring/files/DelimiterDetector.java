@@ -1,12 +1,14 @@
 package org.tallyring.files;
 
+import com.google.common.base.Splitter;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multiset;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
@@ -75,17 +77,12 @@ final class DelimiterDetector {
    * The fraction of rows with the most common field count above 1; 0 if no row has several fields.
    */
   private static double consistency(List<List<String>> rows) {
-    Map<Integer, Integer> widths = new HashMap<>();
-    for (List<String> row : rows) {
-      widths.merge(row.size(), 1, Integer::sum);
-    }
-    double best = 0;
-    for (Map.Entry<Integer, Integer> width : widths.entrySet()) {
-      if (width.getKey() > 1) {
-        best = Math.max(best, (double) width.getValue() / rows.size());
-      }
-    }
-    return best;
+    Multiset<Integer> widths = HashMultiset.create(Lists.transform(rows, List::size));
+    return widths.elementSet().stream()
+        .filter(width -> width > 1)
+        .mapToDouble(width -> (double) widths.count(width) / rows.size())
+        .max()
+        .orElse(0);
   }
 
   private static List<List<String>> rows(List<String> lines, char delimiter) throws IOException {
@@ -103,21 +100,10 @@ final class DelimiterDetector {
             source.putBack(result.following());
           }
         }
-        rows.add(row == null ? split(line.text(), delimiter) : row);
+        rows.add(row == null ? Splitter.on(delimiter).splitToList(line.text()) : row);
         line = source.nextNonEmpty(RowHandler.NONE);
       }
     }
     return rows;
-  }
-
-  private static List<String> split(String line, char delimiter) {
-    List<String> fields = new ArrayList<>();
-    int start = 0;
-    for (int end = line.indexOf(delimiter); end >= 0; end = line.indexOf(delimiter, start)) {
-      fields.add(line.substring(start, end));
-      start = end + 1;
-    }
-    fields.add(line.substring(start));
-    return fields;
   }
 }

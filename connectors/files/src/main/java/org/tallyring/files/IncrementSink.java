@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.InputRow;
 
 /** Records the rows of an import. Not thread-safe. */
-interface IncrementSink extends AutoCloseable {
+interface IncrementSink {
 
   /**
    * The outcome of the rows that were not rejected.
@@ -39,7 +39,4 @@ interface IncrementSink extends AutoCloseable {
 
   /** Waits until every row has an outcome, or the sink has aborted. */
   Outcome finish();
-
-  @Override
-  void close();
 }

@@ -1,5 +1,7 @@
 package org.tallyring.files;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import java.io.IOException;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.RawRow;
@@ -13,6 +15,7 @@ final class ItemsReader implements RowReader {
 
   private static final String SEPARATOR = "-1";
   private static final String END = "-2";
+  private static final Splitter IDS = Splitter.on(CharMatcher.anyOf(" \t")).omitEmptyStrings();
 
   @Override
   public boolean readNext(LineSource lines, RowHandler handler) throws IOException {
@@ -20,25 +23,11 @@ final class ItemsReader implements RowReader {
     if (line == null) {
       return false;
     }
-    String text = line.text();
-    int start = 0;
-    while (start < text.length()) {
-      int end = start;
-      while (end < text.length() && !isSpace(text.charAt(end))) {
-        end++;
+    for (String item : IDS.split(line.text())) {
+      if (!item.equals(SEPARATOR) && !item.equals(END)) {
+        handler.row(RawRow.ofKey(line.number(), item));
       }
-      if (end > start) {
-        String item = text.substring(start, end);
-        if (!item.equals(SEPARATOR) && !item.equals(END)) {
-          handler.row(RawRow.ofKey(line.number(), item));
-        }
-      }
-      start = end + 1;
     }
     return true;
-  }
-
-  private static boolean isSpace(char c) {
-    return c == ' ' || c == '\t';
   }
 }

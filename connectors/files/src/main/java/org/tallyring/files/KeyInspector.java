@@ -7,7 +7,7 @@ import org.tallyring.mapping.RowHandler;
 
 /**
  * Fails, before any row is recorded, on keys that a spreadsheet has rounded to scientific notation,
- * which merges distinct ids. Forwards rows to another handler. Not thread-safe.
+ * which merges distinct ids. Forwards rows and notes to another handler. Not thread-safe.
  */
 final class KeyInspector implements RowHandler {
 
@@ -32,16 +32,6 @@ final class KeyInspector implements RowHandler {
       }
     }
     next.row(row);
-  }
-
-  @Override
-  public void rejected(long line, String reason) {
-    next.rejected(line, reason);
-  }
-
-  @Override
-  public void leftOut(long line) {
-    next.leftOut(line);
   }
 
   @Override

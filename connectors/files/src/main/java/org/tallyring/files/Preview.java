@@ -172,7 +172,4 @@ public final class Preview implements IncrementSink {
   public Outcome finish() {
     return new Outcome(events, 0, 0, null, false);
   }
-
-  @Override
-  public void close() {}
 }

@@ -174,9 +174,6 @@ public final class ReplayUndo implements AutoCloseable {
     public Outcome finish() {
       return new Outcome(0, 0, 0, null, false);
     }
-
-    @Override
-    public void close() {}
   }
 
   @Override

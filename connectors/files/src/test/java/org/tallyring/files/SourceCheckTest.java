@@ -674,8 +674,5 @@ final class SourceCheckTest {
     public Outcome finish() {
       return new Outcome(0, 0, 0, null, false);
     }
-
-    @Override
-    public void close() {}
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.files.content;
 
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** File types that are identified by magic bytes at a fixed offset. */
@@ -56,14 +57,7 @@ enum FileKind {
   }
 
   private boolean matches(byte[] head, int length) {
-    if (length < offset + magic.length()) {
-      return false;
-    }
-    for (int i = 0; i < magic.length(); i++) {
-      if (head[offset + i] != (byte) magic.charAt(i)) {
-        return false;
-      }
-    }
-    return true;
+    return length >= offset + magic.length()
+        && new String(head, offset, magic.length(), StandardCharsets.ISO_8859_1).equals(magic);
   }
 }

@@ -1,12 +1,15 @@
 package org.tallyring.files.content;
 
 import com.google.common.base.Utf8;
+import com.google.common.primitives.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.apache.commons.io.ByteOrderMark;
 import org.apache.commons.io.input.ReaderInputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +19,13 @@ public final class TextEncoding {
   /** The encoding that Windows programs in Western locales use for "CSV" or "ANSI". */
   private static final Charset WESTERN = Charset.forName("windows-1252");
 
-  private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
+  /** The mark of UTF-32LE starts with that of UTF-16LE, so it comes first. */
+  private static final List<ByteOrderMark> MARKS =
+      List.of(
+          ByteOrderMark.UTF_8,
+          ByteOrderMark.UTF_32LE,
+          ByteOrderMark.UTF_16LE,
+          ByteOrderMark.UTF_16BE);
 
   /** In UTF-16, every second byte of digits, separators and Latin letters is 0. */
   private static final int MIN_PERCENT_OF_ZEROS = 5;
@@ -32,9 +41,10 @@ public final class TextEncoding {
    * @param whole whether the head is the entire file
    */
   public static @Nullable Charset of(byte[] head, boolean whole) {
-    Charset declared = fromByteOrderMark(head);
-    if (declared != null) {
-      return declared;
+    for (ByteOrderMark mark : MARKS) {
+      if (Bytes.indexOf(head, mark.getBytes()) == 0) {
+        return Charset.forName(mark.getCharsetName());
+      }
     }
     Charset wide = wide(head);
     if (wide != null) {
@@ -77,31 +87,6 @@ public final class TextEncoding {
   /** Whether the encoding is UTF-16 or UTF-32, where a line ending has several bytes. */
   public static boolean isWide(Charset charset) {
     return charset.name().startsWith("UTF-16") || charset.name().startsWith("UTF-32");
-  }
-
-  private static @Nullable Charset fromByteOrderMark(byte[] head) {
-    if (startsWith(head, 0xEF, 0xBB, 0xBF)) {
-      return StandardCharsets.UTF_8;
-    }
-    if (startsWith(head, 0xFF, 0xFE, 0, 0)) {
-      return UTF_32LE;
-    }
-    if (startsWith(head, 0xFF, 0xFE)) {
-      return StandardCharsets.UTF_16LE;
-    }
-    return startsWith(head, 0xFE, 0xFF) ? StandardCharsets.UTF_16BE : null;
-  }
-
-  private static boolean startsWith(byte[] head, int... bytes) {
-    if (head.length < bytes.length) {
-      return false;
-    }
-    for (int i = 0; i < bytes.length; i++) {
-      if (head[i] != (byte) bytes[i]) {
-        return false;
-      }
-    }
-    return true;
   }
 
   private static @Nullable Charset wide(byte[] head) {
