@@ -1,23 +1,20 @@
 package org.tallyring.cli;
 
+import org.tallyring.cli.option.ConsoleCommand;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "completion",
     description = "Prints the completion script for bash and zsh.",
     footer = {"", "Examples:", "  source <(tally completion)"})
-final class CompletionCommand implements Runnable {
-
-  @Spec private CommandSpec spec = CommandSpec.create();
+final class CompletionCommand extends ConsoleCommand {
 
   @Override
   public void run() {
     CommandLine tally = spec.root().commandLine();
-    spec.commandLine().getOut().print(AutoComplete.bash(tally.getCommandName(), tally));
-    spec.commandLine().getOut().flush();
+    console.out().print(AutoComplete.bash(tally.getCommandName(), tally));
+    console.out().flush();
   }
 }

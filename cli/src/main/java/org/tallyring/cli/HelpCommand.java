@@ -2,11 +2,10 @@ package org.tallyring.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.tallyring.cli.option.ConsoleCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Offers {@code --help} as a command. */
@@ -14,9 +13,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     name = "help",
     description = "Shows the help of a command.",
     footer = {"", "Examples:", "  tally help namespace create"})
-final class HelpCommand implements Runnable {
-
-  @Spec private CommandSpec spec = CommandSpec.create();
+final class HelpCommand extends ConsoleCommand {
 
   @Parameters(
       paramLabel = "COMMAND",
@@ -34,6 +31,6 @@ final class HelpCommand implements Runnable {
       }
       command = next;
     }
-    command.usage(spec.commandLine().getOut());
+    command.usage(console.out());
   }
 }

@@ -27,9 +27,7 @@ import org.tallyring.load.Verification;
 import org.tallyring.load.process.StandaloneProcess;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "bench",
@@ -77,8 +75,6 @@ public final class BenchCommand extends ConsoleCommand {
       description = "text, or json: one object on one line. Default: ${DEFAULT-VALUE}.")
   private BenchFormat format = BenchFormat.TEXT;
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public void run() {
     LoadReport report;
@@ -99,7 +95,7 @@ public final class BenchCommand extends ConsoleCommand {
       throw CliException.usage("--metrics-url requires --server");
     }
     for (String option : LoginOptions.NAMES) {
-      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+      if (isGiven(option)) {
         throw CliException.usage(option + " requires --server");
       }
     }

@@ -37,9 +37,7 @@ import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "export",
@@ -101,7 +99,6 @@ public final class ExportCommand extends ConsoleCommand {
   private boolean events;
 
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
-  @Spec private CommandSpec command = CommandSpec.create();
 
   @Option(
       names = "--to",
@@ -185,7 +182,7 @@ public final class ExportCommand extends ConsoleCommand {
   @Override
   public void run() {
     for (String option : events ? RANKING_OPTIONS : ArchiveOptions.NAMES) {
-      if (command.commandLine().getParseResult().hasMatchedOption(option)) {
+      if (isGiven(option)) {
         throw CliException.usage(
             option + (events ? " cannot be used with --events" : " needs --events"));
       }

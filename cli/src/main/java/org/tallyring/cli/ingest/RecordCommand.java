@@ -200,6 +200,7 @@ public final class RecordCommand extends ReportCommand {
     if (wait != 0) {
       line.append(wait > 0 ? ", retry after " + wait + " ms" : ", never passes");
     }
+    // TSV has no column for the wait.
     List<?> cells = new ArrayList<>(fields.values());
     if (wait != 0) {
       fields.put("retry_after_ms", wait > 0 ? wait : null);

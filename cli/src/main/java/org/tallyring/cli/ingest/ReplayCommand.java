@@ -43,7 +43,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "replay",
@@ -74,7 +73,6 @@ public final class ReplayCommand extends ConsoleCommand {
   @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
   @Mixin private EndpointOption endpoint = new EndpointOption();
-  @Spec private CommandSpec command = CommandSpec.create();
 
   @Parameters(
       paramLabel = "FILE",
@@ -189,14 +187,14 @@ public final class ReplayCommand extends ConsoleCommand {
   }
 
   private void replayArchive(ReplayTarget target, Rejections rejections) {
-    CommandSpec mapping = Objects.requireNonNull(command.mixins().get("options"));
+    CommandSpec mapping = Objects.requireNonNull(spec.mixins().get("options"));
     if (files.size() > 1
         || preview
         || follow
         || undo
         || source != null
         || confirmation.isGiven()
-        || command.commandLine().getParseResult().matchedOptions().stream()
+        || spec.commandLine().getParseResult().matchedOptions().stream()
             .anyMatch(mapping.options()::contains)) {
       throw CliException.usage(
           "an event archive cannot be used with other files, a mapping, --preview, --source, --follow, --undo, --dry-run or --yes");

@@ -19,10 +19,8 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.node.DataDirectory;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "cluster",
@@ -51,8 +49,6 @@ final class InitClusterCommand extends ConsoleCommand {
   /** A host name, an IPv4 address, or an IPv6 address without brackets. */
   private static final Pattern HOST =
       Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*");
-
-  @Spec private CommandSpec command = CommandSpec.create();
 
   @Parameters(paramLabel = "DIR", description = "The output directory; must be new or empty.")
   private Path directory = Path.of("");
@@ -193,9 +189,9 @@ final class InitClusterCommand extends ConsoleCommand {
   }
 
   private void rejectTogether(String option, String... others) {
-    var given = command.commandLine().getParseResult();
+
     for (String other : others) {
-      if (given.hasMatchedOption(option) && given.hasMatchedOption(other)) {
+      if (isGiven(option) && isGiven(other)) {
         throw CliException.usage(option + " cannot be used with " + other);
       }
     }

@@ -31,7 +31,12 @@ abstract class CountPrinter {
               (AnswerLabel label) -> label.getRangesIncluded() - label.getRangesTotal())
           .thenComparingLong(label -> ProtoTimes.millis(label.getAsOfTime()));
 
+  final PrintWriter out;
   private @Nullable AnswerLabel worst;
+
+  private CountPrinter(PrintWriter out) {
+    this.out = out;
+  }
 
   static CountPrinter of(ResultFormat format, PrintWriter out, QueryRequest request) {
     return switch (format) {
@@ -70,27 +75,27 @@ abstract class CountPrinter {
   final void finish() {
     AnswerLabel label = worst;
     finish(label == null ? null : new MetadataFormatter(label));
+    out.flush();
   }
 
   /** Prints the count of a key, which is null if it has no value. */
   abstract void print(String key, @Nullable Number count, @Nullable Number samplingError);
 
   /** Completes the output. The metadata is null if there was no response. */
-  abstract void finish(@Nullable MetadataFormatter label);
+  void finish(@Nullable MetadataFormatter label) {}
 
   private static List<Object> cells(String key, Object count, @Nullable Number samplingError) {
     return samplingError == null ? List.of(key, count) : List.of(key, count, samplingError);
   }
 
   private static final class Table extends CountPrinter {
-    private final PrintWriter out;
     private final QueryRequest request;
     private final TextTable table = new TextTable("KEY", "COUNT");
     private final TextTable sampled = new TextTable("KEY", "COUNT", "SAMPLING_ERROR");
     private TextTable used = table;
 
     Table(PrintWriter out, QueryRequest request) {
-      this.out = out;
+      super(out);
       this.request = request;
     }
 
@@ -109,36 +114,28 @@ abstract class CountPrinter {
       if (label != null) {
         out.println(label.quality());
       }
-      out.flush();
     }
   }
 
   private static final class Tsv extends CountPrinter {
-    private final PrintWriter out;
 
     Tsv(PrintWriter out) {
-      this.out = out;
+      super(out);
     }
 
     @Override
     void print(String key, @Nullable Number count, @Nullable Number samplingError) {
       out.println(Joiner.on('\t').join(cells(key, count == null ? "" : count, samplingError)));
     }
-
-    @Override
-    void finish(@Nullable MetadataFormatter label) {
-      out.flush();
-    }
   }
 
   private static final class Csv extends CountPrinter {
     private static final List<String> COLUMNS = List.of("key", "count");
 
-    private final PrintWriter out;
     private final CsvWriter csv;
 
     Csv(PrintWriter out) {
-      this.out = out;
+      super(out);
       csv = new CsvWriter(out);
     }
 
@@ -154,17 +151,15 @@ abstract class CountPrinter {
     void finish(@Nullable MetadataFormatter label) {
       // The header of a result without keys.
       csv.write(new ResultTable(COLUMNS, List.of()));
-      out.flush();
     }
   }
 
   /** Streams, so that the number of keys is not limited by memory. */
   private static final class Json extends CountPrinter {
-    private final PrintWriter out;
     private final JsonGenerator json;
 
     Json(PrintWriter out, QueryRequest request) {
-      this.out = out;
+      super(out);
       try {
         json =
             new JsonFactory().createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
@@ -204,7 +199,6 @@ abstract class CountPrinter {
         throw new UncheckedIOException(e);
       }
       out.println();
-      out.flush();
     }
   }
 }
