@@ -77,17 +77,17 @@ public final class ServerConnection implements AutoCloseable {
 
   private volatile boolean releaseChecked;
 
-  private ServerConnection(
-      HostPort server,
-      Timeouts timeouts,
-      Credentials credentials,
-      LazyChannel channel,
-      GrpcWebInterceptor grpcWeb) {
+  private ServerConnection(HostPort server, Timeouts timeouts, Credentials credentials) {
     this.server = server;
     this.timeouts = timeouts;
     this.credentials = credentials;
-    this.channel = channel;
-    this.grpcWeb = grpcWeb;
+    channel =
+        new LazyChannel(
+            server.toString(), new ChannelCache(address -> builder(address, credentials)));
+    Duration webTimeout = timeouts.connection().dividedBy(GRPC_WEB_TIMEOUT_DIVISOR);
+    grpcWeb =
+        new GrpcWebInterceptor(
+            new GrpcWebConnection(server, webTimeout, credentials, MAX_INBOUND_BYTES));
   }
 
   /**
@@ -96,19 +96,7 @@ public final class ServerConnection implements AutoCloseable {
    * @throws ConnectorException if a file of the login cannot be used
    */
   public static ServerConnection to(HostPort server, Timeouts timeouts, Login login) {
-    Credentials credentials = login.credentials();
-    return new ServerConnection(
-        server,
-        timeouts,
-        credentials,
-        new LazyChannel(
-            server.toString(), new ChannelCache(address -> builder(address, credentials))),
-        new GrpcWebInterceptor(
-            new GrpcWebConnection(
-                server,
-                timeouts.connection().dividedBy(GRPC_WEB_TIMEOUT_DIVISOR),
-                credentials,
-                MAX_INBOUND_BYTES)));
+    return new ServerConnection(server, timeouts, login.credentials());
   }
 
   private static ManagedChannelBuilder<?> builder(String address, Credentials credentials) {
