@@ -4,19 +4,13 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.audit.IncrementListing;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
-import org.tallyring.connection.ServerConnection;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
@@ -38,12 +32,8 @@ import picocli.CommandLine.Option;
       "  tally events --namespace billing --key acme",
       "  tally events --kinds threshold_exceeded,window_corrected --namespace shop"
     })
-public final class EventsCommand implements Callable<Integer> {
+public final class EventsCommand extends ReportCommand {
 
-  private final Console console;
-
-  @Mixin private ServerOption server = new ServerOption();
-  @Mixin private OutputOption output = new OutputOption();
   @Mixin private IncrementListing increments = new IncrementListing();
 
   @Option(
@@ -88,22 +78,16 @@ public final class EventsCommand implements Callable<Integer> {
   private volatile String token = "";
   private boolean tokenPrinted;
 
-  public EventsCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
     if (increments.isRequested()) {
       if (!kinds.isEmpty() || !resume.isEmpty() || kept != 0 || sample != 0) {
         throw CliException.usage("--key cannot be used with --kinds, --resume, --kept or --sample");
       }
       increments.print(
-          server,
-          namespace == null ? Namespaces.DEFAULT : NameArguments.checked("--namespace", namespace),
-          console,
-          output.format());
-      return ExitCode.DONE;
+          this,
+          namespace == null ? Namespaces.DEFAULT : NameArguments.checked("--namespace", namespace));
+      return;
     }
     WatchEventsRequest.Builder request =
         WatchEventsRequest.newBuilder()
@@ -115,17 +99,16 @@ public final class EventsCommand implements Callable<Integer> {
     Thread shutdownHook = new Thread(this::printToken, "print-token");
     Runtime.getRuntime().addShutdownHook(shutdownHook);
     EventPrinter printer = new EventPrinter(console, output.format());
-    try (ServerConnection connection = server.connection()) {
-      connection.follow(
-          () ->
-              AdminServiceGrpc.newBlockingStub(connection.channel())
-                  .watchEvents(request.setResumeToken(token).build()),
-          response -> show(printer, response),
-          failure -> console.note("lost the connection to " + server.address() + "; reconnecting"));
+    try {
+      connection()
+          .follow(
+              () -> connection().adminStub().watchEvents(request.setResumeToken(token).build()),
+              response -> show(printer, response),
+              failure ->
+                  console.note("lost the connection to " + server.address() + "; reconnecting"));
     } finally {
       printToken();
     }
-    return ExitCode.DONE;
   }
 
   private void show(EventPrinter printer, WatchEventsResponse response) {

@@ -1,22 +1,21 @@
 package org.tallyring.cli.alert;
 
 import java.util.Optional;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.WindowOptions;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
-import picocli.CommandLine;
+import org.tallyring.topology.window.TimeSelection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -24,6 +23,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "threshold",
     description = "Manages threshold rules, which fire when a count rises or drops.",
+    subcommands = {
+      ThresholdCommand.Put.class,
+      ThresholdCommand.ListAll.class,
+      ThresholdCommand.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -31,15 +35,6 @@ import picocli.CommandLine.Parameters;
       "  tally threshold list"
     })
 public final class ThresholdCommand {
-
-  private ThresholdCommand() {}
-
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new ThresholdCommand())
-        .addSubcommand(new Put(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Delete(console));
-  }
 
   @Command(
       name = "set",
@@ -51,19 +46,14 @@ public final class ThresholdCommand {
         "  tally threshold set burst --metric clicks --last 5m --limit 100 --rearm-below 50",
         "  tally threshold set stopped --metric sales --total --last 15m --below-percent 20"
       })
-  private static final class Put extends AdminCommand {
+  static final class Put extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private MetricOption metric = new MetricOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The rule name.")
     private String name = "";
 
     @Mixin private DefinitionOptions fields = new DefinitionOptions(RuleFields.ALL);
-
-    Put(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -76,13 +66,17 @@ public final class ThresholdCommand {
       RuleFields.parseCounts(fields, rule, scale);
       SetThresholdRequest request =
           SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
-      RuleListing.print(
-          console, output, callAdmin(stub -> stub.setThreshold(request)).getNamespace());
+      print(
+          RuleListing.of(
+              callAdmin(stub -> stub.setThreshold(request)).getNamespace(), output.format()));
     }
 
     private void checkBeforeConnecting() {
       Optional.ofNullable(fields.text("key")).ifPresent(NameArguments::key);
-      Optional.ofNullable(fields.text("last")).ifPresent(WindowOptions::span);
+      String last = fields.text("last");
+      if (last != null && !TimeSelection.isSpan(DurationOption.parse("--last", last))) {
+        throw CliException.usage("--last", last, TimeSelection.SPAN_RULE);
+      }
       String limit = fields.text("limit");
       String rearm = fields.text("rearm_below");
       if (limit != null && Amounts.number("--limit", limit).signum() <= 0) {
@@ -101,18 +95,13 @@ public final class ThresholdCommand {
       name = "list",
       description = "Shows the rules of a namespace.",
       footer = {"", "Examples:", "  tally threshold list --namespace shop"})
-  private static final class ListAll extends AdminCommand {
+  static final class ListAll extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
       String name = namespace.name();
-      RuleListing.print(console, output, connection().namespace(name));
+      print(RuleListing.of(connection().namespace(name), output.format()));
     }
   }
 
@@ -120,15 +109,11 @@ public final class ThresholdCommand {
       name = "delete",
       description = "Deletes a rule.",
       footer = {"", "Examples:", "  tally threshold delete busy"})
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
 
     @Parameters(paramLabel = "NAME", description = "The rule name.")
     private String name = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

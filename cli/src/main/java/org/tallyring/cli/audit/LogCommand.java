@@ -6,20 +6,16 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameArguments;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,12 +31,10 @@ import picocli.CommandLine.Parameters;
       "  tally log 17 --namespace shop --rows --output tsv",
       "  tally log 17 --from 4:120 --limit 10"
     })
-public final class LogCommand extends AdminCommand {
+public final class LogCommand extends ReportCommand {
 
   private static final Pattern POSITION =
       Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
-
-  @Mixin private OutputOption output = new OutputOption();
 
   @Parameters(
       paramLabel = "RANGE",
@@ -81,20 +75,12 @@ public final class LogCommand extends AdminCommand {
   @Option(names = "--rows", description = "Print one line per increment instead of one per batch.")
   private boolean rows;
 
-  public LogCommand(Console console) {
-    super(console);
-  }
-
   @Override
   public void run() {
     if (all != rangeIds.isEmpty()) {
       throw CliException.usage("RANGE", rangeIds, "range ids, or --all");
     }
-    for (int rangeId : rangeIds) {
-      if (rangeId < 0) {
-        throw CliException.usage("RANGE", rangeId, "0 or more");
-      }
-    }
+    NameArguments.checkRanges(rangeIds);
     if (from != null && rangeIds.size() != 1) {
       throw CliException.usage("--from", from, "one range only");
     }
@@ -117,7 +103,7 @@ public final class LogCommand extends AdminCommand {
                 ? LogPrinter.Detail.COUNTED
                 : rows ? LogPrinter.Detail.ROWS : LogPrinter.Detail.BATCHES);
     for (int rangeId : all ? allRanges(connection()) : rangeIds) {
-      print(connection(), request.build().toBuilder().setRangeId(rangeId), printer);
+      print(request.build().toBuilder().setRangeId(rangeId), printer);
     }
     console.out().flush();
   }
@@ -126,21 +112,17 @@ public final class LogCommand extends AdminCommand {
     return connection.topology().getRangesList().stream().map(RangeOwnership::getRangeId).toList();
   }
 
-  private void print(ServerConnection connection, ReadLogRequest.Builder next, LogPrinter printer) {
+  private void print(ReadLogRequest.Builder next, LogPrinter printer) {
     boolean[] done = new boolean[1];
     long maxEntries = next.getLimit();
     long[] printed = new long[1];
-    connection.follow(
-        () ->
-            done[0]
-                ? Collections.<ReadLogResponse>emptyIterator()
-                : AdminServiceGrpc.newBlockingStub(connection.channel()).readLog(next.build()),
+    follow(
+        stub -> done[0] ? Collections.<ReadLogResponse>emptyIterator() : stub.readLog(next.build()),
         response -> {
           printer.print(response.getEntry());
           resumeAfter(next, response.getEntry());
           done[0] = ++printed[0] == maxEntries;
-        },
-        failure -> console.note(failure.getMessage() + "; reconnecting"));
+        });
   }
 
   /** Advances the request past an entry, so that a reconnect resumes after it. */

@@ -8,16 +8,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.NameArguments;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DamagedHistory;
 import org.tallyring.proto.v1.RepairHistoryRequest;
 import picocli.CommandLine.Command;
@@ -41,9 +38,8 @@ import picocli.CommandLine.Parameters;
       "  tally repair 3 --discard 1742",
       "  tally repair --time --dry-run"
     })
-public final class RepairCommand extends AdminCommand {
+public final class RepairCommand extends ReportCommand {
 
-  @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
 
   @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The range ids. Default: all.")
@@ -63,10 +59,6 @@ public final class RepairCommand extends AdminCommand {
 
   private record Found(int rangeId, DamagedHistory damage) {}
 
-  public RepairCommand(Console console) {
-    super(console);
-  }
-
   @Override
   public void run() {
     if (time) {
@@ -76,11 +68,7 @@ public final class RepairCommand extends AdminCommand {
       new TimeRepair(console, connection()).run(confirmation, output.format());
       return;
     }
-    for (int rangeId : rangeIds) {
-      if (rangeId < 0) {
-        throw CliException.usage("RANGE", rangeId, "0 or more");
-      }
-    }
+    NameArguments.checkRanges(rangeIds);
     boolean discarding = !discard.isEmpty() && !confirmation.isDryRun();
     if (discarding) {
       confirmation.require(
@@ -108,23 +96,21 @@ public final class RepairCommand extends AdminCommand {
 
   private List<Found> repair(boolean discarding) {
     Set<Found> found = new LinkedHashSet<>();
-    ServerConnection connection = connection();
-    try (TaskProgress progress =
-        TaskProgress.of("repair", "ranges", console.terminal().err(), System.err)) {
-      List<Integer> ranges = rangeIds.isEmpty() ? LogCommand.allRanges(connection) : rangeIds;
+
+    try (TaskProgress progress = console.progress("repair", "ranges")) {
+      List<Integer> ranges = rangeIds.isEmpty() ? LogCommand.allRanges(connection()) : rangeIds;
       for (int i = 0; i < ranges.size(); i++) {
         RepairHistoryRequest request =
             RepairHistoryRequest.newBuilder()
                 .setRangeId(ranges.get(i))
                 .addAllDiscardFiles(discarding ? discard : List.of())
                 .build();
-        connection.follow(
-            () -> AdminServiceGrpc.newBlockingStub(connection.channel()).repairHistory(request),
+        follow(
+            stub -> stub.repairHistory(request),
             response ->
                 response
                     .getDamagedList()
-                    .forEach(damage -> found.add(new Found(request.getRangeId(), damage))),
-            failure -> console.note(failure.getMessage() + "; reconnecting"));
+                    .forEach(damage -> found.add(new Found(request.getRangeId(), damage))));
         progress.at(i + 1L, ranges.size());
       }
     }
@@ -160,7 +146,7 @@ public final class RepairCommand extends AdminCommand {
           damage.getProblem());
     }
     if (!found.isEmpty() || output.format() != OutputFormat.TABLE) {
-      listing.print(output.format(), console.out());
+      print(listing);
     }
     console.out().flush();
     console.note((discarded ? "discarded: " : "unreadable: ") + found.size());

@@ -3,21 +3,14 @@ package org.tallyring.cli.audit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.option.TaskSuccess;
-import org.tallyring.cli.output.Console;
-import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.option.NameArguments;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -27,12 +20,7 @@ import picocli.CommandLine.Parameters;
       "The command fails if there is a mismatch or a range could not be verified."
     },
     footer = {"", "Examples:", "  tally verify", "  tally verify 3 17"})
-public final class VerifyCommand implements Callable<Integer> {
-
-  private final Console console;
-
-  @Mixin private ServerOption server = new ServerOption();
-  @Mixin private OutputOption output = new OutputOption();
+public final class VerifyCommand extends ReportCommand {
 
   @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The range ids. Default: all.")
   private List<Integer> rangeIds = new ArrayList<>();
@@ -40,36 +28,23 @@ public final class VerifyCommand implements Callable<Integer> {
   private int total;
   private final TreeSet<Integer> reported = new TreeSet<>();
 
-  public VerifyCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
-    for (int rangeId : rangeIds) {
-      if (rangeId < 0) {
-        throw CliException.usage("RANGE", rangeId, "0 or more");
-      }
-    }
+  public void run() {
+    NameArguments.checkRanges(rangeIds);
     VerificationPrinter printer = new VerificationPrinter(console, output.format());
-    try (ServerConnection connection = server.connection();
-        TaskProgress progress =
-            TaskProgress.of("verify", "ranges", console.terminal().err(), System.err)) {
-      connection.follow(
-          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).verifyRanges(nextRequest()),
+    try (TaskProgress progress = console.progress("verify", "ranges")) {
+      follow(
+          stub -> stub.verifyRanges(nextRequest()),
           response -> {
             print(response, printer);
             progress.at(reported.size(), total);
-          },
-          failure -> console.note(failure.getMessage() + "; reconnecting"));
+          });
     }
     if (!printer.end(total)) {
-      return ExitCode.FAILED;
+      exitCode = ExitCode.FAILED;
+    } else if (rangeIds.isEmpty()) {
+      recordSuccess(Task.TASK_VERIFY);
     }
-    if (rangeIds.isEmpty()) {
-      TaskSuccess.record(Task.TASK_VERIFY, server, console);
-    }
-    return ExitCode.DONE;
   }
 
   private void print(VerifyRangesResponse response, VerificationPrinter printer) {

@@ -2,9 +2,7 @@ package org.tallyring.cli.cluster;
 
 import java.util.HashMap;
 import java.util.Map;
-import org.tallyring.cli.option.AdminCommand;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.output.Console;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -12,7 +10,6 @@ import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.Topology;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "ranges",
@@ -21,15 +18,9 @@ import picocli.CommandLine.Mixin;
       "A range whose owner does not respond has the state UNAVAILABLE."
     },
     footer = {"", "Examples:", "  tally ranges"})
-public final class RangesCommand extends AdminCommand {
+public final class RangesCommand extends ReportCommand {
 
   private static final String UNAVAILABLE = "UNAVAILABLE";
-
-  @Mixin private OutputOption output = new OutputOption();
-
-  public RangesCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public void run() {
@@ -81,6 +72,6 @@ public final class RangesCommand extends AdminCommand {
           range.getBytes(),
           ownership.hasStoredReplicas() ? ownership.getStoredReplicas() : Listing.UNKNOWN);
     }
-    listing.print(output.format(), console.out());
+    print(listing);
   }
 }

@@ -8,7 +8,6 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
@@ -58,8 +57,7 @@ final class Replication {
   /** Waits until all stored data has all its replicas. */
   void awaitReplicas() {
     long totalBytes = 0;
-    try (TaskProgress progress =
-        TaskProgress.of("replicate", "bytes", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress("replicate", "bytes")) {
       while (true) {
         long startNanos = System.nanoTime();
         CountReplicasResponse count =
@@ -100,8 +98,7 @@ final class Replication {
     console.note(
         "that needs a bookie for each replica. If %s only needs a new disk, run `tally bookie replace %s` instead"
             .formatted(bookie, bookie));
-    try (TaskProgress progress =
-        TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
+    try (TaskProgress progress = console.progress("remove " + bookie, "ledgers")) {
       for (int left = initial; left > 0; left = tryRemoval(bookie)) {
         progress.at(initial - Math.min(left, initial), initial);
         pause(
@@ -136,7 +133,7 @@ final class Replication {
   private <T> T poll(Function<AdminServiceBlockingStub, T> rpc) {
     return connection.callWithin(
         Duration.ofNanos(Math.max(deadlineNanos - System.nanoTime(), POLL_NANOS)),
-        AdminServiceGrpc.newBlockingStub(connection.channel()),
+        connection.adminStub(),
         rpc,
         failure -> console.note(failure.getMessage() + "; retrying"));
   }

@@ -1,7 +1,7 @@
 package org.tallyring.cli.ingest;
 
+import com.google.common.collect.ImmutableMap;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,18 +10,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.output.Console;
-import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -45,7 +43,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "replay",
@@ -64,12 +61,10 @@ import picocli.CommandLine.Spec;
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
       "  tally replay --create --namespace recount s3://lake/events"
     })
-public final class ReplayCommand implements Callable<Integer> {
+public final class ReplayCommand extends ConsoleCommand {
 
   /** Moves the cursor to the start of the line and clears it, which erases the progress bar. */
   private static final String CLEAR_LINE = "\r\u001b[K";
-
-  private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -78,7 +73,6 @@ public final class ReplayCommand implements Callable<Integer> {
   @Mixin private OutputOption output = new OutputOption();
   @Mixin private Confirmation confirmation = new Confirmation();
   @Mixin private EndpointOption endpoint = new EndpointOption();
-  @Spec private CommandSpec command = CommandSpec.create();
 
   @Parameters(
       paramLabel = "FILE",
@@ -128,17 +122,10 @@ public final class ReplayCommand implements Callable<Integer> {
               + " Default: ${DEFAULT-VALUE}.")
   private String deadline = "10m";
 
-  public ReplayCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
-  public Integer call() {
+  public void run() {
 
-    Duration limit = DurationOption.parse("--deadline", deadline);
-    if (limit.isZero()) {
-      throw CliException.usage("--deadline", deadline, DurationOption.RULE);
-    }
+    Duration limit = DurationOption.positive("--deadline", deadline);
     String namespaceName = namespace.name();
 
     boolean showsProgress = console.terminal().err();
@@ -159,21 +146,24 @@ public final class ReplayCommand implements Callable<Integer> {
             limit,
             this::note);
     if (files.stream().anyMatch(name -> S3Location.isUrl(name) || Archive.isIn(name))) {
-      return replayArchive(target, rejections);
+      replayArchive(target, rejections);
+      return;
     }
     endpoint.requireAbsent();
     archive.requireAbsent();
     ReplayPlan plan = options.plan(archive);
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
     if (undo) {
-      return undo(plan, inputs, target);
+      undo(plan, inputs, target);
+      return;
     }
     if (confirmation.isGiven()) {
       throw CliException.usage(
           "--dry-run and --yes need --undo; --preview shows what an import would count");
     }
     if (follow) {
-      return follow(plan, rejections, target);
+      follow(plan, rejections, target);
+      return;
     }
     if (source != null && !inputs.stream().allMatch(InputFile::isRegular)) {
       note(
@@ -193,20 +183,18 @@ public final class ReplayCommand implements Callable<Integer> {
     if (totals.failure() != null && plan.again()) {
       note("to resume this import, run the command without --again");
     }
-    return report(previewResult, totals, rejections);
+    exitCode = report(previewResult, totals, rejections);
   }
 
-  @SuppressWarnings(
-      "ClosingStandardOutputStreams") // Closing a progress bar leaves its stream open.
-  private int replayArchive(ReplayTarget target, Rejections rejections) {
-    CommandSpec mapping = Objects.requireNonNull(command.mixins().get("options"));
+  private void replayArchive(ReplayTarget target, Rejections rejections) {
+    CommandSpec mapping = Objects.requireNonNull(spec.mixins().get("options"));
     if (files.size() > 1
         || preview
         || follow
         || undo
         || source != null
         || confirmation.isGiven()
-        || command.commandLine().getParseResult().matchedOptions().stream()
+        || spec.commandLine().getParseResult().matchedOptions().stream()
             .anyMatch(mapping.options()::contains)) {
       throw CliException.usage(
           "an event archive cannot be used with other files, a mapping, --preview, --source, --follow, --undo, --dry-run or --yes");
@@ -214,8 +202,7 @@ public final class ReplayCommand implements Callable<Integer> {
     ArchiveReplay replay;
     Replay.Totals totals;
     try (ObjectStore store = endpoint.store("FILE", files.get(0), console).get();
-        TaskProgress progress =
-            TaskProgress.of("replaying", "rows", console.terminal().err(), System.err)) {
+        TaskProgress progress = console.progress("replaying", "rows")) {
       replay = new ArchiveReplay(store, target, archive.settings(), rejections, progress::at);
       totals = replay.run();
     } catch (IOException e) {
@@ -227,11 +214,13 @@ public final class ReplayCommand implements Callable<Integer> {
               + ", then run the replay again",
           e);
     }
-    int exitCode = report(null, totals, rejections);
-    return exitCode == ExitCode.DONE && replay.omittedRows() ? ExitCode.INPUT_REJECTED : exitCode;
+    exitCode = report(null, totals, rejections);
+    if (exitCode == ExitCode.DONE && replay.omittedRows()) {
+      exitCode = ExitCode.INPUT_REJECTED;
+    }
   }
 
-  private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
+  private void follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
     if (source == null
         || files.size() != 1
         || files.get(0).equals("-")
@@ -254,10 +243,9 @@ public final class ReplayCommand implements Callable<Integer> {
           report(null, Replay.Totals.sum(all), rejections);
         },
         followed.end());
-    return ExitCode.DONE;
   }
 
-  private int undo(ReplayPlan plan, List<InputFile> inputs, ReplayTarget target) {
+  private void undo(ReplayPlan plan, List<InputFile> inputs, ReplayTarget target) {
     if (follow || preview || !inputs.stream().allMatch(InputFile::isRegular)) {
       throw CliException.usage(
           "--undo needs regular files, and cannot be used with --follow or --preview");
@@ -274,20 +262,11 @@ public final class ReplayCommand implements Callable<Integer> {
           console, () -> counted == 0 ? null : "Undoing " + counted + " increments.");
       undone = confirmation.isDryRun() ? counted : silently(inputs, importer::takeBack);
     }
-    PrintWriter out = console.out();
-    switch (output.format()) {
-      case JSON ->
-          JsonLine.print(
-              out,
-              json -> {
-                json.writeBooleanField("dry_run", confirmation.isDryRun());
-                json.writeNumberField("undone", undone);
-              });
-      case TSV -> out.println(undone);
-      case TABLE -> out.println((confirmation.isDryRun() ? "would undo " : "undone ") + undone);
-    }
-    out.flush();
-    return ExitCode.DONE;
+    console.print(
+        output.format(),
+        (confirmation.isDryRun() ? "would undo " : "undone ") + undone,
+        List.of(undone),
+        ImmutableMap.of("dry_run", confirmation.isDryRun(), "undone", undone));
   }
 
   /** Reads the files without the notes and rejected lines that their import has reported. */

@@ -1,35 +1,27 @@
 package org.tallyring.cli.option;
 
-import java.util.concurrent.Callable;
+import java.util.Iterator;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.output.Console;
+import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.RecordTaskSuccessRequest;
+import org.tallyring.proto.v1.Task;
 import picocli.CommandLine.Mixin;
 
 /** A command that calls the admin service and prints the response. */
-public abstract class AdminCommand implements Callable<Integer> {
-
-  public final Console console;
+public abstract class AdminCommand extends ConsoleCommand {
 
   @Mixin public ServerOption server = new ServerOption();
 
   private @Nullable ServerConnection connection;
 
-  public AdminCommand(Console console) {
-    this.console = console;
-  }
-
-  /** Runs the command and prints its result. */
-  public abstract void run();
-
   @Override
   public final Integer call() {
     try {
-      run();
-      return ExitCode.DONE;
+      return super.call();
     } finally {
       if (connection != null) {
         connection.close();
@@ -49,6 +41,30 @@ public abstract class AdminCommand implements Callable<Integer> {
   /** Makes one admin call. */
   public final <T> T callAdmin(Function<AdminServiceBlockingStub, T> rpc) {
     return connection().admin(rpc);
+  }
+
+  /** Consumes a stream of the admin service. See {@link ServerConnection#follow}. */
+  protected final <T> void follow(
+      Function<AdminServiceBlockingStub, Iterator<T>> rpc, Consumer<T> consumer) {
+    connection()
+        .follow(
+            () -> rpc.apply(connection().adminStub()),
+            consumer,
+            failure -> console.note(failure.getMessage() + "; reconnecting"));
+  }
+
+  /**
+   * Reports a successful backup or verification to the cluster, which exports its age as a metric.
+   * A failure is only noted, because the task itself has succeeded.
+   */
+  protected final void recordSuccess(Task task) {
+    try {
+      callAdmin(
+          stub ->
+              stub.recordTaskSuccess(RecordTaskSuccessRequest.newBuilder().setTask(task).build()));
+    } catch (ConnectorException e) {
+      console.note("cannot record the success for monitoring: " + e.getMessage());
+    }
   }
 
   public final void printDeleted(String name) {

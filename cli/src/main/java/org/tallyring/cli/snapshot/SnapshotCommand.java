@@ -13,16 +13,14 @@ import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.StoredCounts;
-import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.topology.name.NameRules;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,6 +30,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "snapshot",
     description = "Creates, lists, exports, restores and deletes named snapshots of namespaces.",
+    subcommands = {
+      SnapshotCommand.Create.class,
+      SnapshotCommand.ListAll.class,
+      SnapshotCommand.Export.class,
+      SnapshotCommand.Restore.class,
+      SnapshotCommand.Delete.class
+    },
     footer = {
       "",
       "Examples:",
@@ -40,8 +45,6 @@ import picocli.CommandLine.Parameters;
       "  tally snapshot restore ./shop.tally --namespace shop-then"
     })
 public final class SnapshotCommand {
-
-  private SnapshotCommand() {}
 
   /** Validates {@code NAME} or {@code NAMESPACE:NAME}. */
   private static String reference(String text) {
@@ -58,16 +61,7 @@ public final class SnapshotCommand {
     }
   }
 
-  public static CommandLine commandLine(Console console) {
-    return new CommandLine(new SnapshotCommand())
-        .addSubcommand(new Create(console))
-        .addSubcommand(new ListAll(console))
-        .addSubcommand(new Export(console))
-        .addSubcommand(new Restore(console))
-        .addSubcommand(new Delete(console));
-  }
-
-  private static void print(Console console, OutputOption output, List<SnapshotInfo> snapshots) {
+  private static Listing listing(List<SnapshotInfo> snapshots) {
     Listing listing =
         new Listing(
             "snapshots", "name", "namespace", "created", "ranges", "keys", "bytes", "complete");
@@ -81,7 +75,7 @@ public final class SnapshotCommand {
           snapshot.getBytes(),
           snapshot.getComplete());
     }
-    listing.print(output.format(), console.out());
+    return listing;
   }
 
   @Command(
@@ -91,24 +85,19 @@ public final class SnapshotCommand {
         "Each range is captured at one position of its journal."
       },
       footer = {"", "Examples:", "  tally snapshot create monday --namespace shop"})
-  private static final class Create extends AdminCommand {
+  static final class Create extends ReportCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
-
-    Create(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
       String checked = NameArguments.checked("name", name);
       print(
-          console,
-          output,
-          List.of(new SnapshotClient(console, connection()).create(checked, namespace.name())));
+          listing(
+              List.of(
+                  new SnapshotClient(console, connection()).create(checked, namespace.name()))));
     }
   }
 
@@ -117,16 +106,11 @@ public final class SnapshotCommand {
       description =
           "Shows all named snapshots. An incomplete one was interrupted or is in progress.",
       footer = {"", "Examples:", "  tally snapshot list --output tsv"})
-  private static final class ListAll extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
-
-    ListAll(Console console) {
-      super(console);
-    }
+  static final class ListAll extends ReportCommand {
 
     @Override
     public void run() {
-      print(console, output, new SnapshotClient(console, connection()).list());
+      print(listing(new SnapshotClient(console, connection()).list()));
     }
   }
 
@@ -134,8 +118,7 @@ public final class SnapshotCommand {
       name = "export",
       description = "Writes a snapshot to a file with checksums, which any cluster can restore.",
       footer = {"", "Examples:", "  tally snapshot export monday --to monday.tally"})
-  private static final class Export extends AdminCommand {
-    @Mixin private OutputOption output = new OutputOption();
+  static final class Export extends ReportCommand {
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
@@ -147,17 +130,13 @@ public final class SnapshotCommand {
         description = "The output file; must not exist.")
     private Path to = Path.of("");
 
-    Export(Console console) {
-      super(console);
-    }
-
     @Override
     public void run() {
       try {
         new SnapshotClient(console, connection()).export(reference(name), to);
-        Listing listing = new Listing("files", "snapshot", "file", "bytes");
-        listing.add(name, to.toString(), Files.size(to));
-        listing.print(output.format(), console.out());
+        print(
+            new Listing("files", "snapshot", "file", "bytes")
+                .add(name, to.toString(), Files.size(to)));
       } catch (FileAlreadyExistsException e) {
         throw CliException.failed(
             "cannot export to " + to + ": it exists. Choose a new file with --to", e);
@@ -182,9 +161,8 @@ public final class SnapshotCommand {
         "  tally snapshot restore monday --replace",
         "  tally snapshot restore monday.tally --namespace shop-on-monday"
       })
-  private static final class Restore extends AdminCommand {
+  static final class Restore extends ReportCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
-    @Mixin private OutputOption output = new OutputOption();
 
     @Parameters(
         paramLabel = "NAME|FILE",
@@ -207,10 +185,6 @@ public final class SnapshotCommand {
         description =
             "Omit the webhooks of a file, so that a copy sends no alerts to the original's receivers.")
     private boolean withoutWebhooks;
-
-    Restore(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {
@@ -284,9 +258,9 @@ public final class SnapshotCommand {
     }
 
     private void print(RestoreSnapshotResponse restored) {
-      Listing listing = new Listing("restored", "namespace", "source", "keys");
-      listing.add(restored.getNamespace(), source, restored.getKeys());
-      listing.print(output.format(), console.out());
+      print(
+          new Listing("restored", "namespace", "source", "keys")
+              .add(restored.getNamespace(), source, restored.getKeys()));
     }
   }
 
@@ -295,15 +269,11 @@ public final class SnapshotCommand {
       description =
           "Deletes a named snapshot. Namespaces that were restored from it are not affected.",
       footer = {"", "Examples:", "  tally snapshot delete monday"})
-  private static final class Delete extends AdminCommand {
+  static final class Delete extends AdminCommand {
     @Mixin private Confirmation confirmation = new Confirmation();
 
     @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     public void run() {

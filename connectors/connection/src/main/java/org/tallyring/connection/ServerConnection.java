@@ -4,17 +4,19 @@ import static com.google.common.collect.Comparators.max;
 import static com.google.common.collect.Comparators.min;
 
 import com.google.common.base.Throwables;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.AbstractBlockingStub;
-import io.grpc.stub.StreamObserver;
+import io.grpc.stub.ClientCalls;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Iterator;
@@ -75,17 +77,17 @@ public final class ServerConnection implements AutoCloseable {
 
   private volatile boolean releaseChecked;
 
-  private ServerConnection(
-      HostPort server,
-      Timeouts timeouts,
-      Credentials credentials,
-      LazyChannel channel,
-      GrpcWebInterceptor grpcWeb) {
+  private ServerConnection(HostPort server, Timeouts timeouts, Credentials credentials) {
     this.server = server;
     this.timeouts = timeouts;
     this.credentials = credentials;
-    this.channel = channel;
-    this.grpcWeb = grpcWeb;
+    channel =
+        new LazyChannel(
+            server.toString(), new ChannelCache(address -> builder(address, credentials)));
+    Duration webTimeout = timeouts.connection().dividedBy(GRPC_WEB_TIMEOUT_DIVISOR);
+    grpcWeb =
+        new GrpcWebInterceptor(
+            new GrpcWebConnection(server, webTimeout, credentials, MAX_INBOUND_BYTES));
   }
 
   /**
@@ -94,19 +96,7 @@ public final class ServerConnection implements AutoCloseable {
    * @throws ConnectorException if a file of the login cannot be used
    */
   public static ServerConnection to(HostPort server, Timeouts timeouts, Login login) {
-    Credentials credentials = login.credentials();
-    return new ServerConnection(
-        server,
-        timeouts,
-        credentials,
-        new LazyChannel(
-            server.toString(), new ChannelCache(address -> builder(address, credentials))),
-        new GrpcWebInterceptor(
-            new GrpcWebConnection(
-                server,
-                timeouts.connection().dividedBy(GRPC_WEB_TIMEOUT_DIVISOR),
-                credentials,
-                MAX_INBOUND_BYTES)));
+    return new ServerConnection(server, timeouts, login.credentials());
   }
 
   private static ManagedChannelBuilder<?> builder(String address, Credentials credentials) {
@@ -118,6 +108,11 @@ public final class ServerConnection implements AutoCloseable {
   /** Returns the channel on which to create stubs. */
   public Channel channel() {
     return channel;
+  }
+
+  /** Returns a stub of the admin service, for streams and {@link #callWithin}. */
+  public AdminServiceBlockingStub adminStub() {
+    return AdminServiceGrpc.newBlockingStub(channel);
   }
 
   /**
@@ -155,7 +150,7 @@ public final class ServerConnection implements AutoCloseable {
 
   /** Calls the admin service through {@link #call}. */
   public <T> T admin(Function<AdminServiceBlockingStub, T> rpc) {
-    return call(AdminServiceGrpc.newBlockingStub(channel), rpc);
+    return call(adminStub(), rpc);
   }
 
   /**
@@ -296,9 +291,10 @@ public final class ServerConnection implements AutoCloseable {
    *
    * @throws ConnectorException if the server is unreachable
    */
-  public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
+  public <Q, R> Exchange<Q, R> exchange(MethodDescriptor<Q, R> method) {
     awaitConnected(timeouts.connection());
-    return new Exchange<>(server, rpc);
+    return new Exchange<>(
+        server, ClientCalls.blockingBidiStreamingCall(channel, method, CallOptions.DEFAULT));
   }
 
   /**
