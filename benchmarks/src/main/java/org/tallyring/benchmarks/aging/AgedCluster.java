@@ -1,20 +1,21 @@
 package org.tallyring.benchmarks.aging;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.benchmarks.process.GeneratedCluster;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.load.keys.ZipfKeys;
@@ -28,7 +29,7 @@ final class AgedCluster implements AutoCloseable {
   private static final int SHARDS = 3;
 
   private static final Duration LIMIT = Duration.ofMinutes(5);
-  private static final long POLL_MILLIS = 50;
+  private static final int LAST_PORT_OFFSET = 20;
   private static final long STANDBY_POLL_MILLIS = 1_000;
   private static final Pattern PENDING_STANDBYS =
       Pattern.compile("tallyring_standby_ranges\\{.*state=\"pending\".*} [1-9]");
@@ -36,21 +37,22 @@ final class AgedCluster implements AutoCloseable {
 
   private final Path directory;
   private final int port;
-  private final ServerProcesses servers;
-  private final Process[] shards = new Process[SHARDS + 1];
+  private final GeneratedCluster servers;
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   /** Uses the standalone's data in {@code directory/data}. */
-  AgedCluster(LauncherOptions launcher, Path directory) {
-    servers = new ServerProcesses(launcher.tally(), directory);
-    this.port = launcher.port();
+  AgedCluster(ServerOptions launcher, Path directory) {
+    servers = launcher.oneHost(directory, LAST_PORT_OFFSET, role -> List.of());
+    port = servers.port();
     this.directory = directory;
   }
 
-  /** Starts all processes, which end with this JVM at the latest, and returns a client. */
+  /** Starts all processes, and returns a client. */
   TallyringClient start() throws IOException, InterruptedException {
-    Runtime.getRuntime().addShutdownHook(new Thread(this::close));
     Path data = directory.resolve("data");
-    start("zookeeper", "zookeeper.port=" + port, "zookeeper.data-dir=" + data.resolve("zookeeper"));
+    start(
+        "zookeeper-1", "zookeeper.port=" + port, "zookeeper.data-dir=" + data.resolve("zookeeper"));
     startBookie("local", 1, data.resolve("bookie"));
     startBookie("second", 2, data.resolve("second"));
     for (int shard = 1; shard <= SHARDS; shard++) {
@@ -69,27 +71,23 @@ final class AgedCluster implements AutoCloseable {
    */
   double failOver(TallyringClient client) throws IOException, InterruptedException {
     writeToAllRanges(client);
-    awaitBalanced();
+    servers.await("balanced", 1, this::isBalanced);
     awaitStandbys();
     // The first shard has ranges even if the others were late.
-    shards[1].destroyForcibly().waitFor();
+    servers.kill(List.of("shard-1"));
     long killed = System.nanoTime();
     writeToAllRanges(client);
     return (System.nanoTime() - killed) / 1e9;
   }
 
-  /** Waits until every shard serves its share of the ranges. */
-  private void awaitBalanced() throws IOException, InterruptedException {
-    long started = System.nanoTime();
+  /** Whether every shard serves its share of the ranges. */
+  private boolean isBalanced() throws IOException, InterruptedException {
     for (int shard = 1; shard <= SHARDS; shard++) {
-      while (!isReady(shard)) {
-        if (shards[shard].waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
-            || System.nanoTime() - started > LIMIT.toNanos()) {
-          throw new IOException(
-              "shard-" + shard + " did not get its ranges; see the logs in " + directory);
-        }
+      if (get(shard, "/readyz").statusCode() != HttpURLConnection.HTTP_OK) {
+        return false;
       }
     }
+    return true;
   }
 
   /** Gives up at the limit, because standbys may not fit in the heap. */
@@ -102,29 +100,15 @@ final class AgedCluster implements AutoCloseable {
           System.err.println("shard-" + shard + " has not loaded all its standbys");
           return;
         }
-      } while (hasPendingStandbys(shard));
+      } while (PENDING_STANDBYS.matcher(get(shard, "/metrics").body()).find());
     }
   }
 
-  private boolean hasPendingStandbys(int shard) throws IOException {
-    try (InputStream page =
-        URI.create("http://127.0.0.1:" + metricsPort(shard) + "/metrics").toURL().openStream()) {
-      return PENDING_STANDBYS.matcher(new String(page.readAllBytes(), UTF_8)).find();
-    }
-  }
-
-  private boolean isReady(int shard) throws IOException {
-    HttpURLConnection probe =
-        (HttpURLConnection)
-            URI.create("http://127.0.0.1:" + metricsPort(shard) + "/readyz")
-                .toURL()
-                .openConnection();
-    probe.setReadTimeout((int) LIMIT.toMillis());
-    try {
-      return probe.getResponseCode() == HttpURLConnection.HTTP_OK;
-    } finally {
-      probe.disconnect();
-    }
+  private HttpResponse<String> get(int shard, String path)
+      throws IOException, InterruptedException {
+    URI page = URI.create("http://127.0.0.1:" + metricsPort(shard) + path);
+    return http.send(
+        HttpRequest.newBuilder(page).timeout(LIMIT).build(), HttpResponse.BodyHandlers.ofString());
   }
 
   private int metricsPort(int shard) {
@@ -144,7 +128,7 @@ final class AgedCluster implements AutoCloseable {
   private void startBookie(String id, int number, Path data)
       throws IOException, InterruptedException {
     start(
-        "bookie",
+        "bookie-" + number,
         "zookeeper.connect=127.0.0.1:" + port,
         "bookie.id=" + id,
         "bookie.port=" + (port + SHARDS + number),
@@ -152,21 +136,20 @@ final class AgedCluster implements AutoCloseable {
   }
 
   private void startShard(int shard) throws IOException, InterruptedException {
-    shards[shard] =
-        start(
-            "shard-server",
-            "zookeeper.connect=127.0.0.1:" + port,
-            "cluster.name=standalone",
-            "shard.id=shard-" + shard,
-            "shard.port=" + (port + shard),
-            "metrics.port=" + metricsPort(shard),
-            "metrics.max-metrics=200",
-            "controller.expected-members=" + SHARDS,
-            "history.cache-dir=" + directory);
+    start(
+        "shard-" + shard,
+        "zookeeper.connect=127.0.0.1:" + port,
+        "cluster.name=standalone",
+        "shard.id=shard-" + shard,
+        "shard.port=" + (port + shard),
+        "metrics.port=" + metricsPort(shard),
+        "metrics.max-metrics=200",
+        "controller.expected-members=" + SHARDS,
+        "history.cache-dir=" + directory);
   }
 
-  private Process start(String role, String... settings) throws IOException, InterruptedException {
-    return servers.start(role, Stream.of(settings).map("--set="::concat).toList());
+  private void start(String name, String... settings) throws IOException, InterruptedException {
+    servers.start(name, Stream.of(settings).map("--set="::concat).toList());
   }
 
   @Override

@@ -18,11 +18,11 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
 import org.tallyring.load.keys.ZipfKeys;
-import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -76,15 +76,10 @@ public final class AgingRun implements Callable<Integer> {
           "Take an incremental backup before and after the last day, and report their sizes.")
   private boolean incrementalBackups;
 
-  @Option(names = "--data", description = "Where to create the server's temporary directory.")
-  private @Nullable Path data;
-
-  @Option(
-      names = "--keep",
-      description = "Keep that directory, for a standalone, and skip the failover.")
+  @Option(names = "--keep", description = "Keep the data, for a standalone, and skip the failover.")
   private boolean keep;
 
-  @Mixin private LauncherOptions launcher = new LauncherOptions();
+  @Mixin private ServerOptions launcher = new ServerOptions();
 
   private final long endMillis =
       System.currentTimeMillis() / AgingWorkload.Day.MILLIS * AgingWorkload.Day.MILLIS;
@@ -110,29 +105,17 @@ public final class AgingRun implements Callable<Integer> {
       return 2;
     }
     Arrays.setAll(keys, rank -> ZipfKeys.key(rank).getBytes(StandardCharsets.UTF_8));
-    Path directory = ServerProcess.directory(data);
-    AgedServer server = new AgedServer(launcher, directory, heap);
-    server.cleanUpAtExit(keep);
-    boolean passed = false;
-    try {
-      passed = run(server, directory);
-    } finally {
-      if (!passed) {
-        server.keepAfterFailure();
-      }
-    }
-    return passed ? 0 : 1;
+    return run(Runs.cleanUpAtExit(launcher.directory(), keep)) ? 0 : 1;
   }
 
   /** Returns whether there was no rejection and no difference. */
-  private boolean run(AgedServer server, Path directory)
-      throws IOException, InterruptedException, SQLException {
+  private boolean run(Path directory) throws IOException, InterruptedException, SQLException {
+    AgedServer server = new AgedServer(launcher, directory, heap);
     server.start();
     AgingCounts counts = new AgingCounts(endMillis, days);
     List<String> differences = new ArrayList<>();
     try (DailyTable table = new DailyTable(directory.resolve("daily.duckdb"))) {
-      age(server, counts, table, new BackupTrial(launcher.tally(), directory.resolve("daily")));
-      server.warnings().stream().limit(SHOWN).forEach(System.err::println);
+      age(server, counts, table, new BackupTrial(directory.resolve("daily")));
       server.kill();
       report("restart after SIGKILL: %.1f s", server.start());
       try (TallyringClient client = connect(server)) {
@@ -142,9 +125,10 @@ public final class AgingRun implements Callable<Integer> {
     }
     if (restoreRanges != null) {
       differences.addAll(backUpAndRestore(server, directory, counts));
+    } else {
+      server.kill();
     }
     if (!keep) {
-      server.kill();
       try (AgedCluster cluster = new AgedCluster(launcher, directory);
           TallyringClient client = cluster.start()) {
         report("failover: %.1f s", cluster.failOver(client));
@@ -158,11 +142,10 @@ public final class AgingRun implements Callable<Integer> {
   /** Stops the server after the backup, and returns the differences of the restored one. */
   private List<String> backUpAndRestore(AgedServer server, Path directory, AgingCounts counts)
       throws IOException, InterruptedException {
-    BackupTrial trial = new BackupTrial(launcher.tally(), directory.resolve("backup"));
+    BackupTrial trial = new BackupTrial(directory.resolve("backup"));
     try (TallyringClient client = connect(server)) {
       trial.backUp(server, client);
     }
-    server.warnings().stream().limit(SHOWN).forEach(System.err::println);
     server.kill();
     AgedServer restored =
         new AgedServer(
@@ -170,7 +153,6 @@ public final class AgingRun implements Callable<Integer> {
             Files.createDirectory(directory.resolve("restored")),
             heap,
             "--ranges=" + restoreRanges);
-    Runtime.getRuntime().addShutdownHook(new Thread(restored::kill));
     try {
       restored.start();
       trial.restore(restored);
@@ -183,7 +165,6 @@ public final class AgingRun implements Callable<Integer> {
       }
     } finally {
       restored.kill();
-      restored.warnings().stream().limit(SHOWN).forEach(System.err::println);
     }
   }
 
@@ -245,8 +226,7 @@ public final class AgingRun implements Callable<Integer> {
     }
   }
 
-  private List<String> check(AgedServer server, TallyringClient client, AgingCounts counts)
-      throws IOException {
+  private List<String> check(AgedServer server, TallyringClient client, AgingCounts counts) {
     if (workload == AgingWorkload.IDS) {
       resend(client);
     }

@@ -1,14 +1,15 @@
 package org.tallyring.benchmarks.aging;
 
+import com.google.common.util.concurrent.Futures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.tallyring.benchmarks.process.FixedRate;
+import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
@@ -20,31 +21,33 @@ final class BackupTrial {
   private static final int KEYS = 1_000;
   private static final long POLL_MILLIS = 10;
 
-  private final Path tally;
   private final Path directory;
   private final long eventTimeMillis = System.currentTimeMillis();
   private long writes;
 
   /** Uses a backup directory that does not exist yet. */
-  BackupTrial(Path tally, Path directory) {
-    this.tally = tally;
+  BackupTrial(Path directory) {
     this.directory = directory;
   }
 
   /** Backs a server up while a client writes to it. */
   void backUp(AgedServer server, TallyringClient client) throws IOException, InterruptedException {
     long started = System.nanoTime();
-    Process backup = start(server, "backup", "--to", directory.toString());
-    try {
-      while (!backup.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-        while (writes < secondsSince(started) * WRITES_PER_SECOND && backup.isAlive()) {
-          write(client, writes++);
-        }
+    FutureTask<Void> backup =
+        new FutureTask<>(
+            () -> {
+              server.tally("backup", "--to=" + directory);
+              return null;
+            });
+    new Thread(backup, "backup").start();
+    while (!backup.isDone()) {
+      if (writes < secondsSince(started) * WRITES_PER_SECOND) {
+        write(client, writes++);
+      } else {
+        Thread.sleep(POLL_MILLIS);
       }
-    } finally {
-      backup.destroy();
     }
-    requireSuccess(backup, "backup");
+    Futures.getChecked(backup, IOException.class);
     FixedRate.require("concurrent writes", writes / secondsSince(started), WRITES_PER_SECOND);
     AgingRun.report(
         "backup: %.1f s, %d bytes, %d concurrent increments",
@@ -56,22 +59,15 @@ final class BackupTrial {
 
   /** Takes an incremental backup, and returns the bytes that it added to the directory. */
   long addIncremental(AgedServer server) throws IOException, InterruptedException {
-    long before = Files.exists(directory) ? storedBytes() : 0;
-    requireSuccess(
-        start(server, "backup", "--incremental", "--to", directory.toString()), "backup");
-    return storedBytes() - before;
-  }
-
-  private long storedBytes() throws IOException {
-    try (Stream<Path> paths = Files.walk(directory)) {
-      return paths.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
-    }
+    long before = Runs.bytes(directory);
+    server.tally("backup", "--incremental", "--to=" + directory);
+    return Runs.bytes(directory) - before;
   }
 
   /** Restores the backup into a new server. */
   void restore(AgedServer server) throws IOException, InterruptedException {
     long started = System.nanoTime();
-    requireSuccess(start(server, "restore", directory.toString()), "restore");
+    server.tally("restore", directory.toString());
     AgingRun.report(
         "restore: %.1f s, server CPU %.1f s, live heap %d MiB",
         secondsSince(started), server.cpuSeconds(), server.liveHeapMebibytes());
@@ -111,22 +107,6 @@ final class BackupTrial {
             .eventTimeMillis(eventTimeMillis)
             .eventId(new UUID(eventTimeMillis, number))
             .build());
-  }
-
-  private Process start(AgedServer server, String... arguments) throws IOException {
-    ProcessBuilder command = new ProcessBuilder(tally.toString()).inheritIO();
-    // The result has a row per namespace, which would bury the figures.
-    command.redirectOutput(ProcessBuilder.Redirect.DISCARD);
-    command.command().addAll(List.of(arguments));
-    command.command().addAll(List.of("--server", server.address()));
-    return command.start();
-  }
-
-  private static void requireSuccess(Process process, String command)
-      throws IOException, InterruptedException {
-    if (process.waitFor() != 0) {
-      throw new IOException("tally " + command + " exited with " + process.exitValue());
-    }
   }
 
   private static double secondsSince(long nanos) {

@@ -5,6 +5,7 @@ import com.google.common.collect.ListMultimap;
 import com.google.common.math.Quantiles;
 import io.grpc.Channel;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,10 +20,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.client.channel.ShardChannels;
-import org.tallyring.load.process.ServerProcess;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.GetTopologyRequest;
@@ -47,7 +47,6 @@ public final class TenantsRun implements Callable<Integer> {
   private static final int HOURLY_DEPTH = 64;
   private static final int HOURS_PER_REPORT = 8;
   private static final int CHANGED_TENANTS = 10;
-  private static final int SHOWN_WARNINGS = 10;
   private static final List<TenantRanking> RANKINGS = List.of(TenantRanking.values());
 
   @Option(names = "--tenants", paramLabel = "N", description = "The number of tenants.")
@@ -82,16 +81,12 @@ public final class TenantsRun implements Callable<Integer> {
           "The rankings to time, and to compare after each step. Each reads the next tenant.")
   private int queries = 500;
 
-  @Option(names = "--data", description = "Where to create the servers' temporary directories.")
-  private @Nullable Path data;
-
   @Option(names = "--keep", description = "Keep the data and the logs.")
   private boolean keep;
 
-  @Mixin private LauncherOptions launcher = new LauncherOptions();
+  @Mixin private ServerOptions launcher = new ServerOptions();
 
   private final ShardChannels channels = new ShardChannels();
-  private final List<AgedServer> servers = new ArrayList<>();
   private final Random random = new Random(1);
 
   /** All tenants in random order. Queries take turns, so that none finds its tenant cached. */
@@ -123,10 +118,7 @@ public final class TenantsRun implements Callable<Integer> {
     IntStream.range(0, tenants).forEach(shuffled::add);
     Collections.shuffle(shuffled, random);
     try (channels) {
-      run(ServerProcess.directory(data));
-    } catch (IOException | RuntimeException e) {
-      servers.forEach(AgedServer::keepAfterFailure);
-      throw e;
+      run(Runs.cleanUpAtExit(launcher.directory(), keep));
     }
     return 0;
   }
@@ -142,14 +134,14 @@ public final class TenantsRun implements Callable<Integer> {
     AgingRun.report("restart after SIGKILL: %.1f s", server.start());
     compare(server, "the restart");
 
-    BackupTrial backups = new BackupTrial(launcher.tally(), directory.resolve("backup"));
+    BackupTrial backups = new BackupTrial(directory.resolve("backup"));
     backUp(server, backups, "backup");
     changed = nextTenants(Math.min(tenants, CHANGED_TENANTS));
     writeHourly(server, changed, endHour, endHour + 1);
     backUp(server, backups, "incremental backup after writes to " + changed.size() + " tenants");
     kill(server);
 
-    AgedServer restored = start(ServerProcess.directory(data));
+    AgedServer restored = start(Files.createDirectory(directory.resolve("restored")));
     backups.restore(restored);
     compare(restored, "the restore");
     kill(restored);
@@ -162,8 +154,6 @@ public final class TenantsRun implements Callable<Integer> {
     AgedServer server =
         new AgedServer(
             launcher, directory, heap, "--ranges=" + ranges, "--metrics-max-metrics=200");
-    servers.add(server);
-    server.cleanUpAtExit(keep);
     server.start();
     return server;
   }
@@ -171,7 +161,6 @@ public final class TenantsRun implements Callable<Integer> {
   private void kill(AgedServer server) throws IOException {
     server.kill();
     channels.retainOnly(List.of());
-    server.warnings().stream().limit(SHOWN_WARNINGS).forEach(System.err::println);
   }
 
   private void create(AgedServer server) {

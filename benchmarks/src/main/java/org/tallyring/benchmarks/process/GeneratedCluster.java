@@ -1,5 +1,6 @@
 package org.tallyring.benchmarks.process;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.grpc.Grpc;
 import io.grpc.StatusRuntimeException;
@@ -31,10 +32,19 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /**
- * Runs the processes that {@code tally init cluster} configures, on loopback. It adds no settings
- * or JVM options of its own, so that benchmarks measure the shipped defaults.
+ * Runs the processes that {@code tally init cluster} configures, or a standalone in their place, on
+ * loopback. It adds no settings or JVM options of its own, so that benchmarks measure the shipped
+ * defaults.
  */
 public final class GeneratedCluster implements AutoCloseable {
+
+  /** A state of the servers. */
+  public interface Condition {
+    boolean holds() throws IOException, InterruptedException;
+  }
+
+  /** The process name of a standalone. */
+  public static final String STANDALONE = "standalone-1";
 
   /** The role of a server in the ZooKeeper ensemble. */
   public enum ZooKeeperRole {
@@ -45,7 +55,7 @@ public final class GeneratedCluster implements AutoCloseable {
   /** The default number of shards, and of bookies. */
   private static final int DEFAULT_SERVERS = 3;
 
-  private static final Duration BALANCE_LIMIT = Duration.ofMinutes(5);
+  private static final Duration WAIT_LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 250;
   private static final long CALL_SECONDS = 2;
 
@@ -136,6 +146,11 @@ public final class GeneratedCluster implements AutoCloseable {
     return layout;
   }
 
+  /** The first port, which is the aggregator's. */
+  public int port() {
+    return port;
+  }
+
   /**
    * The directory with the CA and the tokens; empty unless it was created with {@code --secure}.
    */
@@ -181,21 +196,43 @@ public final class GeneratedCluster implements AutoCloseable {
   /** Starts processes concurrently, given their names, such as {@code shard-1}. */
   public void start(List<String> names) throws IOException, InterruptedException {
     for (String name : names) {
-      List<String> command = new ArrayList<>(commandPrefix.apply(name));
-      String role = role(name).replace("shard", "shard-server");
-      Collections.addAll(
-          command, tally.toString(), role, "--config=" + configs.resolve(name + ".conf"));
-      processes.put(name, servers.launch(name, command));
+      launch(name, List.of("--config=" + configs.resolve(name + ".conf")));
     }
     for (String name : names) {
       servers.awaitReady(process(name));
     }
   }
 
+  /** Starts a process with options instead of a configuration file. */
+  public void start(String name, List<String> options) throws IOException, InterruptedException {
+    launch(name, options);
+    servers.awaitReady(process(name));
+  }
+
+  /** Starts a standalone, whose directory {@code data} is next to the configuration. */
+  public void startStandalone(String... options) throws IOException, InterruptedException {
+    start(
+        STANDALONE,
+        Lists.asList("--port=" + port, "--data=" + configs.resolveSibling("data"), options));
+  }
+
+  private void launch(String name, List<String> options) throws IOException {
+    List<String> command = new ArrayList<>(commandPrefix.apply(name));
+    Collections.addAll(command, tally.toString(), role(name).replace("shard", "shard-server"));
+    command.addAll(options);
+    processes.put(name, servers.launch(name, command));
+  }
+
+  /** Runs a client command that must succeed. */
+  public void tally(String... arguments) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(Lists.asList(tally.toString(), arguments));
+    command.add("--server=" + aggregator(1));
+    ServerProcesses.run(command);
+  }
+
   /** Stops a process with SIGTERM, and starts it again. */
   public void restart(String name) throws IOException, InterruptedException {
-    process(name).destroy();
-    process(name).waitFor();
+    stop(name);
     start(List.of(name));
   }
 
@@ -294,12 +331,23 @@ public final class GeneratedCluster implements AutoCloseable {
    * moves.
    */
   public void awaitBalanced() throws IOException, InterruptedException {
+    await("balanced", BALANCED_POLLS, this::isBalanced);
+  }
+
+  /** Waits until a condition has held in this many polls in a row. Fails if a process exits. */
+  public void await(String state, int polls, Condition condition)
+      throws IOException, InterruptedException {
     long started = System.nanoTime();
-    for (int polls = 0; polls < BALANCED_POLLS; polls = isBalanced() ? polls + 1 : 0) {
+    int held = 0;
+    while (true) {
       requireAlive();
-      if (System.nanoTime() - started > BALANCE_LIMIT.toNanos()) {
+      held = condition.holds() ? held + 1 : 0;
+      if (held == polls) {
+        return;
+      }
+      if (System.nanoTime() - started > WAIT_LIMIT.toNanos()) {
         throw new IOException(
-            "the cluster is not balanced after " + BALANCE_LIMIT.toMinutes() + " minutes");
+            "the cluster is not " + state + " after " + WAIT_LIMIT.toMinutes() + " minutes");
       }
       Thread.sleep(POLL_MILLIS);
     }

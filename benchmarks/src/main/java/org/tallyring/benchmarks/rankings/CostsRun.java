@@ -6,21 +6,19 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
-import org.tallyring.load.process.FreePorts;
-import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Compares what calls cost on three and five nodes with a standalone, and reads with Redis. */
@@ -32,7 +30,6 @@ import picocli.CommandLine.Option;
       "Exits with 1 if a call failed, or a fixed rate was missed."
     })
 public final class CostsRun implements Callable<Integer> {
-  private static final int LAST_PORT_OFFSET = 30;
   private static final int KEYS = 20_000;
 
   /** The servers of a column. */
@@ -65,11 +62,7 @@ public final class CostsRun implements Callable<Integer> {
   @Option(names = "--redis-server", description = "The Redis program.")
   private String redisServer = "redis-server";
 
-  @Option(names = "--data", description = "Where to create the servers' temporary directories.")
-  private Path data = Path.of(System.getProperty("java.io.tmpdir"));
-
-  @Option(names = "--tally", hidden = true)
-  private Path tally = Path.of("deploy/bin/tally");
+  @Mixin private ServerOptions options = new ServerOptions();
 
   private final Events events = new Events(KEYS);
   private final Table<CostRow, Servers, Double> figures = HashBasedTable.create();
@@ -104,26 +97,19 @@ public final class CostsRun implements Callable<Integer> {
   }
 
   private void measure(Servers servers) throws IOException, InterruptedException {
-    Path directory = ServerProcess.directory(data.toAbsolutePath());
-    int port = FreePorts.find(LAST_PORT_OFFSET);
+    Path directory = options.directory();
     Duration length = Duration.ofSeconds(seconds);
-    try (ServerProcesses single = new ServerProcesses(tally, directory);
-        GeneratedCluster cluster =
-            GeneratedCluster.ofNodes(tally, directory, port, servers == Servers.FIVE ? 5 : 3)) {
-      Runtime.getRuntime().addShutdownHook(new Thread(single::close));
-      Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
-      Collection<Long> pids = cluster.pids().values();
+    try (GeneratedCluster cluster = options.nodes(directory, servers == Servers.FIVE ? 5 : 3)) {
       if (servers == Servers.STANDALONE) {
-        List<String> options = List.of("--port=" + port, "--data=" + directory.resolve("data"));
-        pids = List.of(single.start("standalone", options).pid());
+        cluster.startStandalone();
       } else {
         cluster.start(servers == Servers.NODES ? new String[0] : new String[] {"--secure"});
         cluster.awaitBalanced();
       }
       try (CostLoads loads =
           new CostLoads(
-              new Endpoint("127.0.0.1:" + port, cluster.security()),
-              pids,
+              cluster.endpoint(),
+              cluster.pids().values(),
               events,
               length,
               Duration.ofSeconds(warmUp))) {

@@ -4,17 +4,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
-import org.tallyring.load.process.FreePorts;
-import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Starts the servers, and measures the selected rows in their order. */
@@ -22,11 +21,10 @@ import picocli.CommandLine.Option;
     name = "benchmarks/run rankings",
     description = {
       "Measures ranks and sliding rankings during 1,000 writes/s, compared with Redis.",
-      "Exits with 1 if a query or a write failed."
+      "If a query or a write fails, keeps the data and the logs, and exits with 1."
     })
 public final class RankingsRun implements Callable<Integer> {
 
-  private static final int LAST_PORT_OFFSET = 30;
   private static final int MAX_KEYS = 10_000_000;
 
   /** The peak is last, because it changes the data, and waits for the other rankings to expire. */
@@ -64,14 +62,10 @@ public final class RankingsRun implements Callable<Integer> {
   @Option(names = "--redis-server", description = "The Redis program. Default: ${DEFAULT-VALUE}.")
   private String redisServer = "redis-server";
 
-  @Option(names = "--data", description = "Where to create the servers' temporary directories.")
-  private Path data = Path.of(System.getProperty("java.io.tmpdir"));
-
   @Option(names = "--keep", description = "Keep Tallyring's data and logs.")
   private boolean keep;
 
-  @Option(names = "--tally", hidden = true)
-  private Path tally = Path.of("deploy/bin/tally");
+  @Mixin private ServerOptions options = new ServerOptions();
 
   private RankingsRun() {}
 
@@ -96,9 +90,14 @@ public final class RankingsRun implements Callable<Integer> {
       // Fails before the first measurement if Redis is missing.
       System.err.print(ServerProcesses.run(List.of(redisServer, "--version")));
     }
-    data = data.toAbsolutePath();
-    int port = FreePorts.find(LAST_PORT_OFFSET);
-    Collection<Long> pids = start(port);
+    Path directory = Runs.cleanUpAtExit(options.directory(), keep);
+    GeneratedCluster servers = options.nodes(directory, 3);
+    if (nodes) {
+      servers.start();
+      servers.awaitBalanced();
+    } else {
+      servers.startStandalone();
+    }
     Events events = new Events(keys);
     RankingsTable table = new RankingsTable(Duration.ofSeconds(seconds));
     System.out.printf(
@@ -110,15 +109,15 @@ public final class RankingsRun implements Callable<Integer> {
     table.printHeader();
     try (TallyringRows tallyring =
         new TallyringRows(
-            "127.0.0.1:" + port,
-            () -> ServerCpu.of(pids),
+            servers.endpoint().address(),
+            () -> ServerCpu.of(servers.pids().values()),
             events,
             table,
             Duration.ofSeconds(warmUp))) {
       for (String row : rows) {
         if (isRedis(row)) {
           try (RedisServer redis =
-              RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, 0, 0, data)) {
+              RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, 0, 0, directory)) {
             RedisRows.measure(row, redis, events, table);
           }
         } else {
@@ -131,28 +130,5 @@ public final class RankingsRun implements Callable<Integer> {
 
   private static boolean isRedis(String row) {
     return row.startsWith("redis-");
-  }
-
-  /** Starts servers that run until this process exits, and returns their process ids. */
-  private Collection<Long> start(int port) throws IOException, InterruptedException {
-    Path directory = ServerProcess.directory(data);
-    ServerProcesses server = new ServerProcesses(tally, directory);
-    GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port);
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, cluster, directory)));
-    if (!nodes) {
-      return List.of(
-          server
-              .start("standalone", List.of("--port=" + port, "--data=" + directory.resolve("data")))
-              .pid());
-    }
-    cluster.start();
-    cluster.awaitBalanced();
-    return cluster.pids().values();
-  }
-
-  private void cleanUp(ServerProcesses server, GeneratedCluster cluster, Path directory) {
-    server.close();
-    cluster.close();
-    Runs.cleanUp(directory, keep);
   }
 }

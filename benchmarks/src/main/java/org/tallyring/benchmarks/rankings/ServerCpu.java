@@ -24,9 +24,7 @@ public record ServerCpu(long at, double work, double jit) {
           ProcessHandle.of(pid)
               .flatMap(process -> process.info().totalCpuDuration())
               .orElseThrow(
-                  () ->
-                      new IllegalStateException(
-                          "server " + pid + " has exited; --keep retains its log"))
+                  () -> new IllegalStateException("server " + pid + " has exited; see its log"))
               .toNanos();
       try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid, "task"))) {
         jit += threads.mapToDouble(ServerCpu::compilerNanos).sum();

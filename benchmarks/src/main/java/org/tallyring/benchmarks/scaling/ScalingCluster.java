@@ -2,16 +2,12 @@ package org.tallyring.benchmarks.scaling;
 
 import static org.tallyring.benchmarks.process.GeneratedCluster.role;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
@@ -19,13 +15,11 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.benchmarks.process.GeneratedCluster;
-import org.tallyring.benchmarks.process.Layout;
-import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.load.MetricsPages;
-import org.tallyring.load.process.ServerProcess;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.RangeOwnership;
-import picocli.CommandLine.Option;
 
 /**
  * Prepares and observes a {@link GeneratedCluster} with any number of shards, in a temporary
@@ -33,37 +27,13 @@ import picocli.CommandLine.Option;
  */
 final class ScalingCluster implements AutoCloseable {
 
-  /** The options that all scaling benchmarks have. */
-  static final class Options {
-    @Option(
-        names = "--tally",
-        paramLabel = "FILE",
-        description = "The launcher of the build to measure.")
-    Path tally = Path.of(System.getProperty("tally.command", "deploy/bin/tally"));
-
-    @Option(names = "--ranges", paramLabel = "N", description = "The number of ranges.")
-    int ranges = 64;
-
-    @Option(
-        names = "--port",
-        paramLabel = "P",
-        description = "The base port; ports up to P+402 are used.")
-    int port = 17_600;
-
-    @Option(
-        names = "--data",
-        paramLabel = "DIR",
-        description = "The parent of the temporary directory.")
-    Path data = Path.of(System.getProperty("java.io.tmpdir"));
-  }
-
   static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private static final long POLL_MILLIS = 250;
   private static final long CALL_SECONDS = 5;
   private static final int SHARD_METRICS_OFFSET = 300;
+  private static final int LAST_PORT_OFFSET = 402;
 
-  private final Options options;
+  private final int ranges;
   private final Path directory;
   private final GeneratedCluster servers;
 
@@ -72,18 +42,11 @@ final class ScalingCluster implements AutoCloseable {
    *
    * @param environment the variables of each role, as {@code NAME=value}
    */
-  ScalingCluster(Options options, Function<String, List<String>> environment) throws IOException {
-    this.options = options;
-    directory = ServerProcess.directory(options.data);
-    servers =
-        new GeneratedCluster(
-            options.tally,
-            directory,
-            file("cluster"),
-            options.port,
-            Layout.ONE_HOST,
-            name ->
-                Stream.concat(Stream.of("env"), environment.apply(role(name)).stream()).toList());
+  ScalingCluster(ServerOptions options, int ranges, Function<String, List<String>> environment)
+      throws IOException {
+    this.ranges = ranges;
+    directory = options.directory();
+    servers = options.oneHost(directory, LAST_PORT_OFFSET, environment);
     Runtime.getRuntime().addShutdownHook(new Thread(this::close));
   }
 
@@ -95,8 +58,8 @@ final class ScalingCluster implements AutoCloseable {
   /** Starts an empty cluster, in place of the current one. */
   void create(int shards) throws IOException, InterruptedException {
     servers.kill(List.copyOf(servers.pids().keySet()));
-    delete(file("cluster"));
-    servers.init("--ranges=" + options.ranges, "--shards=" + shards);
+    delete("cluster");
+    servers.init("--ranges=" + ranges, "--shards=" + shards);
     servers.start(List.of("zookeeper-1"));
     servers.start(List.of("bookie-1", "bookie-2", "bookie-3"));
     servers.start(Stream.concat(shards(shards).stream(), Stream.of("aggregator-1")).toList());
@@ -107,27 +70,12 @@ final class ScalingCluster implements AutoCloseable {
     return servers;
   }
 
-  /** Runs a client command that must succeed. */
-  void tally(String... arguments) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of(options.tally.toString()));
-    Collections.addAll(command, arguments);
-    command.add("--server=" + address());
-    ServerProcesses.run(command);
-  }
-
   /**
    * Waits until the running shards serve all ranges, and each has its share. Benchmarks time this
    * wait, so it ends at the first balanced sample.
    */
   void awaitBalanced() throws IOException, InterruptedException {
-    long started = System.nanoTime();
-    while (!isBalanced()) {
-      servers.requireAlive();
-      if (System.nanoTime() - started > TIMEOUT.toNanos()) {
-        throw new IOException("the cluster did not become balanced: " + servers.pids());
-      }
-      Thread.sleep(POLL_MILLIS);
-    }
+    servers.await("balanced", 1, this::isBalanced);
   }
 
   private boolean isBalanced() {
@@ -139,10 +87,9 @@ final class ScalingCluster implements AutoCloseable {
               .map(RangeOwnership::getOwner)
               .filter(shards::contains)
               .toList();
-      return owners.size() == options.ranges
+      return owners.size() == ranges
           && shards.stream()
-              .allMatch(
-                  shard -> Collections.frequency(owners, shard) >= options.ranges / shards.size());
+              .allMatch(shard -> Collections.frequency(owners, shard) >= ranges / shards.size());
     } catch (StatusRuntimeException unavailable) {
       return false;
     }
@@ -156,40 +103,33 @@ final class ScalingCluster implements AutoCloseable {
   ToDoubleFunction<String> shardMetrics() {
     List<URI> pages =
         runningShards().stream()
-            .map(name -> options.port + SHARD_METRICS_OFFSET + GeneratedCluster.number(name))
+            .map(name -> servers.port() + SHARD_METRICS_OFFSET + GeneratedCluster.number(name))
             .map(port -> URI.create("http://127.0.0.1:" + port + "/metrics"))
             .toList();
     return new MetricsPages(pages, Credentials.NONE).sums();
   }
 
-  /** The address of the aggregator. */
-  String address() {
-    return "127.0.0.1:" + options.port;
+  /** The directory for a backup. */
+  Path backup() {
+    return directory.resolve("backup");
   }
 
-  /** A path for data that is deleted even after a failure, because it can fill a disk. */
-  Path file(String name) {
-    return directory.resolve("files").resolve(name);
-  }
-
+  /** Deletes the data even after a failure, because it can fill a disk. */
   @Override
   public synchronized void close() {
     servers.close();
-    if (delete(file(""))) {
+    delete("backup");
+    if (delete("cluster")) {
       System.err.println("the logs are in " + directory);
     }
   }
 
   /** Returns whether the directory existed. */
-  static boolean delete(Path tree) {
-    if (!Files.exists(tree)) {
-      return false;
+  private boolean delete(String name) {
+    boolean exists = Files.exists(directory.resolve(name));
+    if (exists) {
+      Runs.cleanUp(directory.resolve(name), /* keep= */ false);
     }
-    try {
-      MoreFiles.deleteRecursively(tree, RecursiveDeleteOption.ALLOW_INSECURE);
-      return true;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return exists;
   }
 }

@@ -17,8 +17,8 @@ import java.util.function.IntConsumer;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
@@ -74,7 +74,10 @@ public final class SizeRun implements Callable<Integer> {
       description = "Seconds of undisturbed traffic, for the latency of rankings.")
   private int seconds = 20;
 
-  @Mixin private ScalingCluster.Options options = new ScalingCluster.Options();
+  @Option(names = "--ranges", paramLabel = "N", description = "The number of ranges.")
+  private int rangeCount = 64;
+
+  @Mixin private ServerOptions options = new ServerOptions();
 
   private final long startedNanos = System.nanoTime();
 
@@ -96,7 +99,7 @@ public final class SizeRun implements Callable<Integer> {
       System.err.println("--keys must be at least " + MIN_KEYS + ", and --seconds at least 1");
       return 2;
     }
-    try (ScalingCluster cluster = new ScalingCluster(options, this::environment)) {
+    try (ScalingCluster cluster = new ScalingCluster(options, rangeCount, this::environment)) {
       cluster.create(SHARDS);
       SizeTraffic traffic;
       try (TallyringClient client = client(cluster)) {
@@ -112,7 +115,9 @@ public final class SizeRun implements Callable<Integer> {
       }
       cluster.create(SHARDS);
       if (time(
-          cluster, "restore", () -> cluster.tally("restore", cluster.file("backup").toString()))) {
+          cluster,
+          "restore",
+          () -> cluster.servers().tally("restore", cluster.backup().toString()))) {
         try (TallyringClient client = client(cluster)) {
           traffic.resend(client);
           compare(client, traffic);
@@ -131,8 +136,10 @@ public final class SizeRun implements Callable<Integer> {
   }
 
   private static TallyringClient client(ScalingCluster cluster) {
-    return TallyringClient.builder()
-        .servers(cluster.address())
+    return cluster
+        .servers()
+        .endpoint()
+        .client()
         .namespace(SizeData.NAMESPACE)
         .deadline(ScalingCluster.TIMEOUT)
         .maxBytesInFlight(64 << 20)
@@ -148,9 +155,9 @@ public final class SizeRun implements Callable<Integer> {
                     .eventTimeMillis(timeMillis)
                     .build());
     KeyHash hash = new KeyHash(SizeData.NAMESPACE);
-    RangeTable table = new RangeTable(options.ranges);
-    int[][] ranks = new int[options.ranges][BURST];
-    int[] sizes = new int[options.ranges];
+    RangeTable table = new RangeTable(rangeCount);
+    int[][] ranks = new int[rangeCount][BURST];
+    int[] sizes = new int[rangeCount];
     for (int rank = 0; rank < keys; rank++) {
       int range = table.rangeOf(hash.hash(ZipfKeys.key(rank).getBytes(UTF_8)));
       ranks[range][sizes[range]++] = rank;
@@ -185,8 +192,9 @@ public final class SizeRun implements Callable<Integer> {
     steps.put(
         "drain a shard",
         () -> {
-          cluster.tally(
-              "drain", "shard-4", "--timeout=" + ScalingCluster.TIMEOUT.toSeconds() + "s");
+          cluster
+              .servers()
+              .tally("drain", "shard-4", "--timeout=" + ScalingCluster.TIMEOUT.toSeconds() + "s");
           cluster.servers().stop("shard-4");
         });
     steps.put("add a shard", () -> cluster.servers().start(List.of("shard-4")));
@@ -231,13 +239,8 @@ public final class SizeRun implements Callable<Integer> {
   }
 
   private void backUp(ScalingCluster cluster) throws IOException, InterruptedException {
-    Path to = cluster.file("backup");
-    cluster.tally("backup", "--to=" + to, "--incremental");
-    try (Stream<Path> files = Files.walk(to)) {
-      print(
-          "  the backup has %,d MB"
-              .formatted(files.mapToLong(file -> file.toFile().length()).sum() / 1_000_000));
-    }
+    cluster.servers().tally("backup", "--to=" + cluster.backup(), "--incremental");
+    print("  the backup has %,d MB".formatted(Runs.bytes(cluster.backup()) / 1_000_000));
   }
 
   private void compare(TallyringClient client, SizeTraffic traffic) throws InterruptedException {
