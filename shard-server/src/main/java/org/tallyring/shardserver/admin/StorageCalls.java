@@ -22,8 +22,8 @@ import org.tallyring.proto.v1.UpdateClusterResponse;
 import org.tallyring.proto.v1.UpgradeResponse;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.FormatSwitch;
-import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.peer.Calls;
@@ -32,7 +32,7 @@ import org.tallyring.shardserver.peer.Calls;
 public final class StorageCalls {
 
   private final RegisteredBookies bookies;
-  private final MaintenanceStore maintenance;
+  private final ValueStore<Maintenance> maintenance;
   private final InstantSource clock;
   private final Executor executor;
 
@@ -43,7 +43,7 @@ public final class StorageCalls {
    */
   public StorageCalls(
       RegisteredBookies bookies,
-      MaintenanceStore maintenance,
+      ValueStore<Maintenance> maintenance,
       InstantSource clock,
       Executor executor) {
     this.bookies = bookies;

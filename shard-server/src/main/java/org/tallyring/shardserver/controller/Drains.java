@@ -4,7 +4,6 @@ import io.grpc.Status.Code;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BiFunction;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
@@ -100,11 +99,7 @@ public final class Drains {
               }
               return change.apply(shard, view);
             })
-        .exceptionallyCompose(
-            failure ->
-                isConflict(failure)
-                    ? change(shardId, change)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(ConflictException.recover(() -> change(shardId, change)));
   }
 
   private CompletableFuture<?> store(ClusterView view, List<Drain> drains) {
@@ -114,10 +109,5 @@ public final class Drains {
         .compareAndSet(
             stored.version(),
             stored.value().toBuilder().clearDrains().addAllDrains(drains).build());
-  }
-
-  private static boolean isConflict(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    return cause instanceof ConflictException;
   }
 }

@@ -4,6 +4,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.tallyring.proto.internal.v1.AssignmentTarget;
+import org.tallyring.proto.internal.v1.Maintenance;
 
 /**
  * A process's connection to the coordination service. {@code CuratorCoordination} uses ZooKeeper;
@@ -21,7 +23,7 @@ public interface Coordination extends AutoCloseable {
   /** The controller election. */
   Election election();
 
-  AssignmentStore assignment();
+  ValueStore<AssignmentTarget> assignment();
 
   RangeStore ranges();
 
@@ -32,7 +34,7 @@ public interface Coordination extends AutoCloseable {
   /** Webhook delivery progress. */
   DeliveryStore deliveries();
 
-  MaintenanceStore maintenance();
+  ValueStore<Maintenance> maintenance();
 
   SessionState sessionState();
 

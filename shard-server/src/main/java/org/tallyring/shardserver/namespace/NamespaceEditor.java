@@ -77,10 +77,7 @@ public final class NamespaceEditor {
     return Calls.mapStoreFailure(store.compareAndSet(Versioned.ABSENT, definition.build()))
         .thenApply(Versioned::value)
         .exceptionallyCompose(
-            failure ->
-                Errors.unwrap(failure) instanceof ConflictException
-                    ? existing(wanted, definition.build())
-                    : CompletableFuture.failedFuture(failure));
+            ConflictException.recover(() -> existing(wanted, definition.build())));
   }
 
   private boolean isFull() {
@@ -225,11 +222,7 @@ public final class NamespaceEditor {
               }
               return Calls.mapStoreFailure(store.delete(stored));
             })
-        .exceptionallyCompose(
-            failure ->
-                Errors.unwrap(failure) instanceof ConflictException
-                    ? delete(name)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(ConflictException.recover(() -> delete(name)));
   }
 
   /** Adds a metric unless it already exists. */
@@ -417,11 +410,7 @@ public final class NamespaceEditor {
               return Calls.mapStoreFailure(store.compareAndSet(stored.version(), next))
                   .thenApply(Versioned::value);
             })
-        .exceptionallyCompose(
-            failure ->
-                Errors.unwrap(failure) instanceof ConflictException
-                    ? change(name, change)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(ConflictException.recover(() -> change(name, change)));
   }
 
   private static String checkedOrDefault(String name) {

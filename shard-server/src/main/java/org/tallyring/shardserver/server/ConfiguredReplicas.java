@@ -4,10 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
-import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 
 /** Raises the cluster to a shard's {@code cluster.replicas} as soon as it can. Thread-safe. */
@@ -33,7 +34,7 @@ final class ConfiguredReplicas {
     if (!update.isDone() || ReplicaSetting.of(view.maintenance()) >= replicas) {
       return;
     }
-    MaintenanceStore store = coordination.maintenance();
+    ValueStore<Maintenance> store = coordination.maintenance();
     if (view.assignment().value().getOwnersCount() > 0) {
       update =
           bookies

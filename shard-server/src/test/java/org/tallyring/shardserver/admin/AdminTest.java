@@ -337,10 +337,15 @@ final class AdminTest {
 
   @Test
   void drainSurvivesAnotherAssignmentChange() {
-    cluster.coordination.happensBeforeNextAssignment(
-        () ->
-            cluster.coordination.assign(
-                cluster.coordination.assignment().value().toBuilder().setReason("other").build()));
+    cluster
+        .coordination
+        .assignments()
+        .happensBeforeNext(
+            () ->
+                cluster.coordination.assign(
+                    cluster.coordination.assignment().value().toBuilder()
+                        .setReason("other")
+                        .build()));
     drain(SECOND);
 
     assertThat(cluster.coordination.assignment().value().getReason()).isEqualTo("other");

@@ -464,12 +464,14 @@ final class ControllerTest {
   void replansFromTheStoredAssignmentAfterAConflict() {
     List<Process> shards = threeStableShards();
     InMemoryCoordination leader = shards.get(0).coordination;
-    cluster.happensBeforeNextAssignment(
-        () -> {
-          // The view hides the concurrent assignment, so only a read can find it.
-          leader.holdViews();
-          cluster.assign(allTo("shard-2"));
-        });
+    cluster
+        .assignments()
+        .happensBeforeNext(
+            () -> {
+              // The view hides the concurrent assignment, so only a read can find it.
+              leader.holdViews();
+              cluster.assign(allTo("shard-2"));
+            });
     shards.get(2).coordination.expire();
     time.runAll();
 
@@ -496,7 +498,7 @@ final class ControllerTest {
                   .setIncarnation(1)
                   .build());
       controller("shard-1", coordination, 1).start();
-      fresh.failNextAssignment(fault);
+      fresh.assignments().failNext(fault);
       time.runAll();
 
       assertThat(fresh.assignment().version()).as(fault.name()).isZero();
@@ -514,8 +516,8 @@ final class ControllerTest {
     cluster.electEverybody();
     List.of(shards.get(1), shards.get(2)).forEach(shard -> shard.coordination.close());
     // The leader disconnects between planning and the response to its write.
-    cluster.happensBeforeNextAssignment(leader::suspend);
-    cluster.failNextAssignment(InjectedFault.REQUEST_LOST);
+    cluster.assignments().happensBeforeNext(leader::suspend);
+    cluster.assignments().failNext(InjectedFault.REQUEST_LOST);
     time.advance(Duration.ofSeconds(5));
     assertThat(version()).isZero();
 
@@ -870,8 +872,8 @@ final class ControllerTest {
       case 2 -> coordination.suspend();
       case 3 -> coordination.expire();
       case 4 -> coordination.resume();
-      case 5 -> cluster.failNextAssignment(InjectedFault.values()[random.nextInt(3)]);
-      default -> cluster.happensBeforeNextAssignment(() -> cluster.assign(allTo("shard-0")));
+      case 5 -> cluster.assignments().failNext(InjectedFault.values()[random.nextInt(3)]);
+      default -> cluster.assignments().happensBeforeNext(() -> cluster.assign(allTo("shard-0")));
     }
   }
 

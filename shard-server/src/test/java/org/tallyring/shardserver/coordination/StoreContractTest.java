@@ -44,7 +44,7 @@ abstract class StoreContractTest {
     ASSIGNMENT {
       @Override
       Cell cell(Coordination coordination, String name) {
-        AssignmentStore store = coordination.assignment();
+        ValueStore<AssignmentTarget> store = coordination.assignment();
         return cell(
             () -> store.read(),
             (version, value) ->

@@ -128,7 +128,11 @@ final class Faults {
       case ZOOKEEPER_OUTAGE -> cluster.zooKeeper.port.process.pause(time);
       case COORDINATION_WRITE_IN_DOUBT -> {
         cluster.zooKeeper.state.ranges().failNext(timeline.oneOf(List.of(InjectedFault.values())));
-        cluster.zooKeeper.state.failNextAssignment(timeline.oneOf(List.of(InjectedFault.values())));
+        cluster
+            .zooKeeper
+            .state
+            .assignments()
+            .failNext(timeline.oneOf(List.of(InjectedFault.values())));
       }
       case JOIN -> {
         addedShards++;

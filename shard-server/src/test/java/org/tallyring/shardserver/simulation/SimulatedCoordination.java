@@ -17,20 +17,21 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.AssignmentTarget;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.shardserver.coordination.AssignmentStore;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Election;
-import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.Membership;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.coordination.SnapshotStore;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
 
 /**
@@ -156,6 +157,11 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   }
 
   /** Sends each call of a store over the network. */
+  @SuppressWarnings("unchecked") // The proxy passes on the values of the store.
+  private <T> ValueStore<T> remote(ValueStore<T> store) {
+    return remote(ValueStore.class, store);
+  }
+
   private <S> S remote(Class<S> type, S store) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -235,8 +241,8 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   }
 
   @Override
-  public AssignmentStore assignment() {
-    return remote(AssignmentStore.class, session.assignment());
+  public ValueStore<AssignmentTarget> assignment() {
+    return remote(session.assignment());
   }
 
   @Override
@@ -265,8 +271,8 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   }
 
   @Override
-  public MaintenanceStore maintenance() {
-    return remote(MaintenanceStore.class, session.maintenance());
+  public ValueStore<Maintenance> maintenance() {
+    return remote(session.maintenance());
   }
 
   @Override

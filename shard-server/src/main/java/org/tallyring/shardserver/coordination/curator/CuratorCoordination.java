@@ -16,19 +16,20 @@ import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.ZKConfig;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
-import org.tallyring.shardserver.coordination.AssignmentStore;
+import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Election;
-import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.Membership;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.coordination.SnapshotStore;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 
 /**
@@ -164,8 +165,8 @@ public final class CuratorCoordination implements Coordination {
   }
 
   @Override
-  public AssignmentStore assignment() {
-    return new CuratorAssignmentStore(nodes, paths);
+  public ValueStore<AssignmentTarget> assignment() {
+    return new ProtoNode<>(nodes, paths.assignment(), AssignmentTarget.getDefaultInstance());
   }
 
   @Override
@@ -194,8 +195,8 @@ public final class CuratorCoordination implements Coordination {
   }
 
   @Override
-  public MaintenanceStore maintenance() {
-    return new CuratorMaintenanceStore(nodes, paths);
+  public ValueStore<Maintenance> maintenance() {
+    return new ProtoNode<>(nodes, paths.maintenance(), Maintenance.getDefaultInstance());
   }
 
   @Override

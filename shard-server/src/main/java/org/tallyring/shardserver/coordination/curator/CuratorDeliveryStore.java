@@ -14,27 +14,18 @@ record CuratorDeliveryStore(ProtoNodes nodes, Paths paths) implements DeliverySt
   @Override
   public CompletableFuture<ByteString> signingKey() {
     return nodes
-        .read(paths.signingKey(), BytesValue.getDefaultInstance(), BytesValue.parser())
+        .read(paths.signingKey(), BytesValue.getDefaultInstance())
         .thenApply(stored -> stored.value().getValue());
   }
 
   @Override
   public CompletableFuture<Versioned<RangeDeliveries>> read(int rangeId) {
-    return nodes.read(
-        paths.deliveries(rangeId), RangeDeliveries.getDefaultInstance(), RangeDeliveries.parser());
+    return nodes.read(paths.deliveries(rangeId), RangeDeliveries.getDefaultInstance());
   }
 
   @Override
   public CompletableFuture<List<RangeDeliveries>> all() {
-    return nodes
-        .children(paths.deliveries())
-        .thenCompose(
-            names -> {
-              List<CompletableFuture<Versioned<RangeDeliveries>>> reads =
-                  names.stream().map(name -> read(Integer.parseInt(name))).toList();
-              return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
-                  .thenApply(done -> reads.stream().map(read -> read.join().value()).toList());
-            });
+    return nodes.readChildren(paths.deliveries(), RangeDeliveries.getDefaultInstance());
   }
 
   @Override

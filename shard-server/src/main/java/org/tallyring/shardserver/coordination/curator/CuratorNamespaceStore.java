@@ -10,35 +10,24 @@ record CuratorNamespaceStore(ProtoNodes nodes, Paths paths) implements Namespace
 
   @Override
   public CompletableFuture<Versioned<NamespaceDefinition>> read(String name) {
-    return nodes.read(
-        paths.namespace(name),
-        NamespaceDefinition.getDefaultInstance(),
-        NamespaceDefinition.parser());
+    return node(name).read();
   }
 
   @Override
   public CompletableFuture<Versioned<NamespaceDefinition>> compareAndSet(
       int expectedVersion, NamespaceDefinition definition) {
-    String name = definition.getName();
-    return expectedVersion == Versioned.ABSENT
-        ? nodes.compareAndSet(paths.namespace(name), expectedVersion, definition)
-        : new DeletableNodes(nodes)
-            .compareAndSet(
-                paths.namespace(name),
-                () -> read(name),
-                expectedVersion,
-                stored -> NamespaceStore.follows(stored, definition),
-                definition);
+    return node(definition.getName())
+        .compareAndSet(
+            expectedVersion, stored -> NamespaceStore.follows(stored, definition), definition);
   }
 
   @Override
   public CompletableFuture<Void> delete(Versioned<NamespaceDefinition> stored) {
-    String name = stored.value().getName();
-    return new DeletableNodes(nodes)
-        .delete(
-            paths.namespace(name),
-            () -> read(name),
-            stored.version(),
-            current -> current.getUid() == stored.value().getUid());
+    return node(stored.value().getName())
+        .delete(stored.version(), current -> current.getUid() == stored.value().getUid());
+  }
+
+  private ProtoNode<NamespaceDefinition> node(String name) {
+    return new ProtoNode<>(nodes, paths.namespace(name), NamespaceDefinition.getDefaultInstance());
   }
 }

@@ -11,20 +11,12 @@ record CuratorRangeStore(ProtoNodes nodes, Paths paths) implements RangeStore {
 
   @Override
   public CompletableFuture<Versioned<RangeRecord>> read(int rangeId) {
-    return nodes.read(paths.range(rangeId), RangeRecord.getDefaultInstance(), RangeRecord.parser());
+    return nodes.read(paths.range(rangeId), RangeRecord.getDefaultInstance());
   }
 
   @Override
   public CompletableFuture<List<RangeRecord>> all() {
-    return nodes
-        .children(paths.ranges())
-        .thenCompose(
-            names -> {
-              List<CompletableFuture<Versioned<RangeRecord>>> reads =
-                  names.stream().map(name -> read(Integer.parseInt(name))).toList();
-              return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
-                  .thenApply(done -> reads.stream().map(read -> read.join().value()).toList());
-            });
+    return nodes.readChildren(paths.ranges(), RangeRecord.getDefaultInstance());
   }
 
   @Override

@@ -16,33 +16,24 @@ record CuratorSnapshotStore(ProtoNodes nodes, Paths paths) implements SnapshotSt
 
   @Override
   public CompletableFuture<Versioned<NamedSnapshot>> read(String name) {
-    return nodes.read(
-        paths.snapshot(name), NamedSnapshot.getDefaultInstance(), NamedSnapshot.parser());
+    return node(name).read();
   }
 
   @Override
   public CompletableFuture<Versioned<NamedSnapshot>> compareAndSet(
       Versioned<NamedSnapshot> stored, NamedSnapshot snapshot) {
-    String name = snapshot.getName();
-    return stored.version() == Versioned.ABSENT
-        ? nodes.compareAndSet(paths.snapshot(name), stored.version(), snapshot)
-        : new DeletableNodes(nodes)
-            .compareAndSet(
-                paths.snapshot(name),
-                () -> read(name),
-                stored.version(),
-                current -> current.getId() == stored.value().getId(),
-                snapshot);
+    return node(snapshot.getName())
+        .compareAndSet(
+            stored.version(), current -> current.getId() == stored.value().getId(), snapshot);
   }
 
   @Override
   public CompletableFuture<Void> delete(Versioned<NamedSnapshot> stored) {
-    String name = stored.value().getName();
-    return new DeletableNodes(nodes)
-        .delete(
-            paths.snapshot(name),
-            () -> read(name),
-            stored.version(),
-            current -> current.getId() == stored.value().getId());
+    return node(stored.value().getName())
+        .delete(stored.version(), current -> current.getId() == stored.value().getId());
+  }
+
+  private ProtoNode<NamedSnapshot> node(String name) {
+    return new ProtoNode<>(nodes, paths.snapshot(name), NamedSnapshot.getDefaultInstance());
   }
 }

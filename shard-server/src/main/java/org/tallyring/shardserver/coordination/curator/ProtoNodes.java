@@ -2,7 +2,6 @@ package org.tallyring.shardserver.coordination.curator;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.Parser;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -53,16 +52,27 @@ final class ProtoNodes implements AutoCloseable {
   }
 
   /** Reads a node; returns {@link Versioned#ABSENT} and {@code absent} if it does not exist. */
-  <T extends Message> CompletableFuture<Versioned<T>> read(
-      String path, T absent, Parser<T> parser) {
+  <T extends Message> CompletableFuture<Versioned<T>> read(String path, T absent) {
     CompletableFuture<Versioned<T>> future = track();
     afterSync(
         future,
         "cannot read " + path,
         path,
         callback -> client.getData().inBackground(callback).forPath(path),
-        event -> readDone(future, event, path, absent, parser));
+        event -> readDone(future, event, path, absent));
     return future;
+  }
+
+  /** Reads the values of all children of a node, none of which is ever deleted. */
+  <T extends Message> CompletableFuture<List<T>> readChildren(String path, T absent) {
+    return children(path)
+        .thenCompose(
+            names -> {
+              List<CompletableFuture<Versioned<T>>> reads =
+                  names.stream().map(name -> read(path + "/" + name, absent)).toList();
+              return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+                  .thenApply(done -> reads.stream().map(read -> read.join().value()).toList());
+            });
   }
 
   private interface Request {
@@ -115,15 +125,12 @@ final class ProtoNodes implements AutoCloseable {
   }
 
   private <T extends Message> void readDone(
-      CompletableFuture<Versioned<T>> future,
-      CuratorEvent event,
-      String path,
-      T absent,
-      Parser<T> parser) {
+      CompletableFuture<Versioned<T>> future, CuratorEvent event, String path, T absent) {
     switch (Code.get(event.getResultCode())) {
       case OK -> {
         try {
-          T value = parser.parseFrom(event.getData());
+          @SuppressWarnings("unchecked") // A message's parser returns the type of the message.
+          T value = (T) absent.getParserForType().parseFrom(event.getData());
           succeed(future, new Versioned<>(event.getStat().getVersion(), value));
         } catch (InvalidProtocolBufferException e) {
           fail(future, new CoordinationException("cannot decode " + path, e));

@@ -101,18 +101,8 @@ public final class InMemoryCluster {
   }
 
   /** The assignment, under the single key {@value #ASSIGNMENT}. */
-  InMemoryValues<String, AssignmentTarget> assignments() {
+  public InMemoryValues<String, AssignmentTarget> assignments() {
     return assignments;
-  }
-
-  /** Injects a fault into the next compare-and-set of the assignment. */
-  public void failNextAssignment(InjectedFault fault) {
-    assignments.failNext(fault);
-  }
-
-  /** Runs an action just before the next compare-and-set of the assignment. */
-  public void happensBeforeNextAssignment(Runnable action) {
-    assignments.happensBeforeNext(action);
   }
 
   /** Overwrites the assignment, bypassing the controller. */

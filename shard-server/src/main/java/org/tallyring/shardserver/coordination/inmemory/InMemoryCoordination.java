@@ -20,7 +20,6 @@ import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.coordination.AssignmentStore;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.Coordination;
@@ -28,12 +27,12 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Election;
 import org.tallyring.shardserver.coordination.Listeners;
-import org.tallyring.shardserver.coordination.MaintenanceStore;
 import org.tallyring.shardserver.coordination.Membership;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.coordination.SnapshotStore;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
 /**
@@ -252,23 +251,8 @@ public final class InMemoryCoordination
   }
 
   @Override
-  public AssignmentStore assignment() {
-    return new AssignmentStore() {
-      @Override
-      public CompletableFuture<Versioned<AssignmentTarget>> read() {
-        return request(() -> cluster.assignments().read(InMemoryCluster.ASSIGNMENT));
-      }
-
-      @Override
-      public CompletableFuture<Versioned<AssignmentTarget>> compareAndSet(
-          int expectedVersion, AssignmentTarget target) {
-        return request(
-            () ->
-                cluster
-                    .assignments()
-                    .compareAndSet(InMemoryCluster.ASSIGNMENT, expectedVersion, target));
-      }
-    };
+  public ValueStore<AssignmentTarget> assignment() {
+    return store(cluster.assignments(), InMemoryCluster.ASSIGNMENT);
   }
 
   @Override
@@ -334,20 +318,20 @@ public final class InMemoryCoordination
   }
 
   @Override
-  public MaintenanceStore maintenance() {
-    return new MaintenanceStore() {
+  public ValueStore<Maintenance> maintenance() {
+    return store(cluster.maintenance, InMemoryCluster.MAINTENANCE);
+  }
+
+  private <T> ValueStore<T> store(InMemoryValues<String, T> values, String key) {
+    return new ValueStore<>() {
       @Override
-      public CompletableFuture<Versioned<Maintenance>> read() {
-        return request(() -> cluster.maintenance.read(InMemoryCluster.MAINTENANCE));
+      public CompletableFuture<Versioned<T>> read() {
+        return request(() -> values.read(key));
       }
 
       @Override
-      public CompletableFuture<Versioned<Maintenance>> compareAndSet(
-          int expectedVersion, Maintenance next) {
-        return request(
-            () ->
-                cluster.maintenance.compareAndSet(
-                    InMemoryCluster.MAINTENANCE, expectedVersion, next));
+      public CompletableFuture<Versioned<T>> compareAndSet(int expectedVersion, T value) {
+        return request(() -> values.compareAndSet(key, expectedVersion, value));
       }
     };
   }

@@ -258,14 +258,8 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
       String path = new Paths(cluster).namespace("shop");
       AtomicBoolean checked = new AtomicBoolean();
       CompletableFuture<Versioned<NamespaceDefinition>> change =
-          new DeletableNodes(nodes)
+          new ProtoNode<>(nodes, path, NamespaceDefinition.getDefaultInstance())
               .compareAndSet(
-                  path,
-                  () ->
-                      nodes.read(
-                          path,
-                          NamespaceDefinition.getDefaultInstance(),
-                          NamespaceDefinition.parser()),
                   former.version(),
                   stored -> {
                     boolean isFormer = stored.getUid() == 1;

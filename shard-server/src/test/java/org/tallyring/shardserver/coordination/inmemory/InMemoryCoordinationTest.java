@@ -10,13 +10,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
-import org.tallyring.shardserver.coordination.AssignmentStore;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationContractTest;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
 /** Runs the contract against the in-memory implementation, and tests its fault injection. */
@@ -91,11 +91,11 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
   @Test
   void aWriteWithAnInjectedFaultMayOrMayNotBeApplied() {
     InMemoryCluster service = cluster(cluster);
-    AssignmentStore store = connect().assignment();
+    ValueStore<AssignmentTarget> store = connect().assignment();
     int version = Versioned.ABSENT;
     for (InjectedFault fault : InjectedFault.values()) {
       int before = version;
-      service.failNextAssignment(fault);
+      service.assignments().failNext(fault);
       assertThatThrownBy(
               () -> get(store.compareAndSet(before, AssignmentTarget.getDefaultInstance())))
           .isInstanceOf(

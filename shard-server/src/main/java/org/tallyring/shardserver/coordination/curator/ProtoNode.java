@@ -5,37 +5,46 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.apache.zookeeper.Op;
+import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
 /**
- * Compare-and-set for nodes that can be deleted and recreated.
+ * A node that holds one protobuf.
  *
- * <p>ZooKeeper restarts a recreated node's version at 0, so the version alone has an ABA problem.
- * The node is therefore read again and identified by its content. The version of its empty parent
- * guards against a deletion between that read and the write: each deletion increments it in the
- * same transaction, and each write checks it.
+ * <p>ZooKeeper restarts a recreated node's version at 0, so for a node that can be deleted, the
+ * version alone has an ABA problem. Such a node is therefore read again and identified by its
+ * content. The version of its empty parent guards against a deletion between that read and the
+ * write: each deletion increments it in the same transaction, and each write checks it.
+ *
+ * @param absent the value while the node does not exist
  */
-record DeletableNodes(ProtoNodes nodes) {
+record ProtoNode<T extends Message>(ProtoNodes nodes, String path, T absent)
+    implements ValueStore<T> {
 
   private static final byte[] EMPTY = {};
 
+  @Override
+  public CompletableFuture<Versioned<T>> read() {
+    return nodes.read(path, absent);
+  }
+
+  @Override
+  public CompletableFuture<Versioned<T>> compareAndSet(int expectedVersion, T value) {
+    return nodes.compareAndSet(path, expectedVersion, value);
+  }
+
   /**
-   * Like {@link ProtoNodes#compareAndSet} for an existing node.
+   * Compare-and-set for a node that can be deleted and recreated.
    *
-   * @param read reads the node
-   * @param expected tests by content that the node has not been recreated
+   * @param expected tests by content that an existing node has not been recreated
    */
-  <T extends Message> CompletableFuture<Versioned<T>> compareAndSet(
-      String path,
-      Supplier<CompletableFuture<Versioned<T>>> read,
-      int expectedVersion,
-      Predicate<T> expected,
-      T value) {
+  CompletableFuture<Versioned<T>> compareAndSet(
+      int expectedVersion, Predicate<T> expected, T value) {
+    if (expectedVersion == Versioned.ABSENT) {
+      return compareAndSet(expectedVersion, value);
+    }
     return change(
-            path,
-            read,
             expectedVersion,
             expected,
             deletions ->
@@ -45,15 +54,9 @@ record DeletableNodes(ProtoNodes nodes) {
         .thenApply(done -> new Versioned<>(expectedVersion + 1, value));
   }
 
-  /** Deletes a node under the conditions of {@link #compareAndSet}. */
-  <T extends Message> CompletableFuture<Void> delete(
-      String path,
-      Supplier<CompletableFuture<Versioned<T>>> read,
-      int expectedVersion,
-      Predicate<T> expected) {
+  /** Deletes the node under the conditions of {@link #compareAndSet(int, Predicate, Message)}. */
+  CompletableFuture<Void> delete(int expectedVersion, Predicate<T> expected) {
     return change(
-        path,
-        read,
         expectedVersion,
         expected,
         deletions ->
@@ -62,17 +65,13 @@ record DeletableNodes(ProtoNodes nodes) {
                 Op.delete(path, expectedVersion)));
   }
 
-  private <T extends Message> CompletableFuture<Void> change(
-      String path,
-      Supplier<CompletableFuture<Versioned<T>>> read,
-      int expectedVersion,
-      Predicate<T> expected,
-      IntFunction<List<Op>> operations) {
+  private CompletableFuture<Void> change(
+      int expectedVersion, Predicate<T> expected, IntFunction<List<Op>> operations) {
     return nodes
         .version(Paths.parent(path))
         .thenCompose(
             deletions ->
-                read.get()
+                read()
                     .thenCompose(
                         stored -> {
                           if (expectedVersion == Versioned.ABSENT
@@ -86,7 +85,7 @@ record DeletableNodes(ProtoNodes nodes) {
             failedIndex -> {
               if (failedIndex == 0) {
                 // This node or a sibling was deleted: check again.
-                return change(path, read, expectedVersion, expected, operations);
+                return change(expectedVersion, expected, operations);
               }
               if (failedIndex > 0) {
                 throw ProtoNodes.conflict(path, expectedVersion);
