@@ -40,11 +40,8 @@ public final class SnapshotAccess {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_NAME,
           "name",
-          "name: "
-              + requested
-              + " (expected: NAMESPACE:NAME, with one of the namespaces "
-              + String.join(", ", own)
-              + ")");
+          requested,
+          "NAMESPACE:NAME, with one of the namespaces " + String.join(", ", own));
     }
     return new SnapshotReference(own.get(0), requested).toString();
   }

@@ -126,6 +126,12 @@ public final class Errors {
             .build());
   }
 
+  /** Creates the error for an invalid value: {@code field: value (expected: rule)}. */
+  public static StatusRuntimeException invalid(
+      ErrorReason reason, String field, Object value, String rule) {
+    return invalid(reason, field, field + ": " + value + " (expected: " + rule + ")");
+  }
+
   /**
    * Converts any failure to the status for a caller: the first status in its chain of causes. A
    * failure without one is a bug. It becomes INTERNAL with a fixed message, because its own message

@@ -64,7 +64,8 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_SIZE,
           "requests",
-          "requests: " + round.getRequestsCount() + " (expected: 1.." + Rounds.MAX_CALLS + ")");
+          round.getRequestsCount(),
+          "1.." + Rounds.MAX_CALLS);
     }
     return methods
         .named(round.getMethod())

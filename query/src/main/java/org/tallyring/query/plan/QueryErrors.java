@@ -22,7 +22,7 @@ public final class QueryErrors {
   /** An invalid value, with an explicit error reason. */
   public static StatusRuntimeException invalid(
       ErrorReason reason, String name, Object value, String expected) {
-    return Errors.invalid(reason, name, name + ": " + value + " (expected: " + expected + ")");
+    return Errors.invalid(reason, name, value, expected);
   }
 
   /** Two options that cannot be combined. */

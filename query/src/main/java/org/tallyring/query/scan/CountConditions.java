@@ -25,7 +25,8 @@ public final class CountConditions {
           throw Errors.invalid(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
               "where",
-              "where: " + filter.getName() + " (expected: a known operator)");
+              filter.getName(),
+              "a known operator");
     };
   }
 }

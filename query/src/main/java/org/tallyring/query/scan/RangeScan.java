@@ -121,9 +121,8 @@ public final class RangeScan {
           throw Errors.invalid(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
               "kind",
-              "kind: "
-                  + plan.getKindValue()
-                  + " (expected: one that this release knows; upgrade the shards first)");
+              plan.getKindValue(),
+              "one that this release knows; upgrade the shards first");
     }
     return finish();
   }

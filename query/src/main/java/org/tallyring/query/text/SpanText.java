@@ -28,12 +28,8 @@ public final class SpanText {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_WINDOW,
           name,
-          name
-              + ": "
-              + text
-              + " (expected: "
-              + TimeSelection.SPAN_RULE
-              + ", as 1500ms, 90s, 60m, 24h, 7d or PT24H)");
+          text,
+          TimeSelection.SPAN_RULE + ", as 1500ms, 90s, 60m, 24h, 7d or PT24H");
     }
     return length;
   }

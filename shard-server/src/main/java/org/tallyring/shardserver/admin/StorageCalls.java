@@ -116,7 +116,8 @@ public final class StorageCalls {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "task",
-          "task: " + request.getTaskValue() + " (expected: TASK_BACKUP or TASK_VERIFY)");
+          request.getTaskValue(),
+          "TASK_BACKUP or TASK_VERIFY");
     }
     return Calls.mapStoreFailure(
             maintenance.update(

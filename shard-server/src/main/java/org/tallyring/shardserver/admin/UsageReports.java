@@ -71,9 +71,7 @@ public final class UsageReports {
     int limit = request.hasLimit() ? request.getLimit() : DEFAULT_LIMIT;
     if (limit < 1 || limit > MAX_LIMIT) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_PARAMETER,
-          "limit",
-          "limit: " + limit + " (expected: 1.." + MAX_LIMIT + ")");
+          ErrorReason.ERROR_REASON_BAD_PARAMETER, "limit", limit, "1.." + MAX_LIMIT);
     }
     boolean wholeCluster = request.getNamespacesCount() == 0;
     if (!wholeCluster && selected(request).isEmpty()) {

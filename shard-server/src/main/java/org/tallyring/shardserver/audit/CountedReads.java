@@ -36,6 +36,7 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.journal.record.JournalLayout;
+import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.meter.RangeState;
@@ -46,7 +47,6 @@ import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.topology.hash.KeyHash;
-import org.tallyring.topology.name.NameRules;
 
 /**
  * Serves the calls that read what a range has counted, or forwards them to its owner. Thread-safe.
@@ -203,20 +203,17 @@ public final class CountedReads {
   }
 
   public CompletableFuture<HoldJournalResponse> hold(HoldJournalRequest request) {
-    String violation = NameRules.violation("archive", request.getArchive());
-    if (violation != null) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "archive", violation);
-    }
-    violation = NameRules.violation("namespace", request.getNamespace());
-    if (violation != null && !request.getNamespace().isEmpty()) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
+    NameChecks.check("archive", request.getArchive());
+    if (!request.getNamespace().isEmpty()) {
+      NameChecks.check("namespace", request.getNamespace());
     }
     if (request.getRetentionMillis() < 0
         || request.getRetentionMillis() > MAX_RETENTION.toMillis()) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "retention_millis",
-          "retention_millis: " + request.getRetentionMillis() + " (expected: 0 to 30 days)");
+          request.getRetentionMillis(),
+          "0 to 30 days");
     }
     return atOwner(
         request.getRangeId(),

@@ -52,7 +52,8 @@ public final class JournalLogs {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "from",
-          "from: " + from.getSegment() + ":" + from.getEntry() + " (expected: non-negative)");
+          from.getSegment() + ":" + from.getEntry(),
+          "non-negative");
     }
     Optional<RangeHandle> held =
         ranges.find(rangeId).filter(range -> range.state() == RangeState.SERVING);

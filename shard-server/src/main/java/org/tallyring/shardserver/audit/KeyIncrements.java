@@ -75,9 +75,7 @@ final class KeyIncrements {
     pageSize = request.hasPageSize() ? request.getPageSize() : DEFAULT_PAGE_SIZE;
     if (pageSize < 1 || pageSize > MAX_PAGE_SIZE) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_SIZE,
-          "page_size",
-          "page_size: " + pageSize + " (expected: 1.." + MAX_PAGE_SIZE + ")");
+          ErrorReason.ERROR_REASON_BAD_SIZE, "page_size", pageSize, "1.." + MAX_PAGE_SIZE);
     }
     cursor =
         request.getPageToken().isEmpty()
@@ -227,7 +225,8 @@ final class KeyIncrements {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "page_token",
-          "page_token: malformed (expected: the next_page_token of the previous page)");
+          "malformed",
+          "the next_page_token of the previous page");
     }
     if (!MessageDigest.isEqual(
         token(content).getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8))) {

@@ -64,10 +64,8 @@ public final class ReplicaSetting {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "replicas",
-          "replicas: %s (expected: %s)"
-              .formatted(
-                  Integer.toUnsignedString(replicas),
-                  of(stored) == DEFAULT ? CHOICES : of(stored) + ", which cannot be lowered"));
+          Integer.toUnsignedString(replicas),
+          of(stored) == DEFAULT ? CHOICES : of(stored) + ", which cannot be lowered");
     }
     if (replicas == of(stored)) {
       return stored;

@@ -89,9 +89,7 @@ public final class Corrections {
     }
     if (request.getKeysCount() > MAX_KEYS) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_SIZE,
-          "keys",
-          "keys: " + request.getKeysCount() + " (expected: at most " + MAX_KEYS + ")");
+          ErrorReason.ERROR_REASON_BAD_SIZE, "keys", request.getKeysCount(), "at most " + MAX_KEYS);
     }
     request.getKeysList().forEach(key -> RequestChecks.checkKey("keys", key));
     if (!request.getPrefix().isEmpty()) {

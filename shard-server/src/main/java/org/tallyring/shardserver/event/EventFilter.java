@@ -8,7 +8,7 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.shardserver.engine.event.EventQuery;
-import org.tallyring.topology.name.NameRules;
+import org.tallyring.shardserver.namespace.NameChecks;
 
 /**
  * Selects the events that a watcher receives.
@@ -32,30 +32,25 @@ public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate
    * @throws io.grpc.StatusRuntimeException if a field is invalid
    */
   public static EventFilter of(String namespace, List<EventKind> kinds, double hitRate, int kept) {
-    String violation = namespace.isEmpty() ? null : NameRules.violation("namespace", namespace);
-    if (violation != null) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
+    if (!namespace.isEmpty()) {
+      NameChecks.check("namespace", namespace);
     }
     for (EventKind kind : kinds) {
       if (kind == EventKind.EVENT_KIND_UNSPECIFIED || kind == EventKind.UNRECOGNIZED) {
-        throw Errors.invalid(
-            ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            "kinds",
-            "kinds: " + kind + " (expected: an EventKind)");
+        throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, "kinds", kind, "an EventKind");
       }
     }
     // Negated, so that NaN is rejected too.
     if (!(hitRate >= 0 && hitRate <= 1)) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_PARAMETER,
-          "hit_sample_rate",
-          "hit_sample_rate: " + hitRate + " (expected: 0..1)");
+          ErrorReason.ERROR_REASON_BAD_PARAMETER, "hit_sample_rate", hitRate, "0..1");
     }
     if (kept < 0 || kept > MAX_KEPT) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "kept",
-          "kept: " + Integer.toUnsignedString(kept) + " (expected: 0.." + MAX_KEPT + ")");
+          Integer.toUnsignedString(kept),
+          "0.." + MAX_KEPT);
     }
     Set<EventKind> wanted =
         EnumSet.complementOf(EnumSet.of(EventKind.EVENT_KIND_UNSPECIFIED, EventKind.UNRECOGNIZED));

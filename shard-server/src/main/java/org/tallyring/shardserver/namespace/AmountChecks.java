@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.namespace;
 
-import io.grpc.Status.Code;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Values;
@@ -93,9 +92,7 @@ final class AmountChecks {
   }
 
   private static RuntimeException exists(MetricDefinition stored, String with) {
-    return Errors.of(
-        Code.ALREADY_EXISTS,
-        ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+    return MetricChecks.exists(
         "metric "
             + stored.getName()
             + " exists with "

@@ -1,9 +1,6 @@
 package org.tallyring.shardserver.namespace;
 
-import io.grpc.Status;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.WhenFull;
 import org.tallyring.shardserver.engine.strategy.FixedWindowStrategy;
@@ -50,9 +47,7 @@ final class ApproximationChecks {
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
     boolean sampled = wanted.getSampled() && !stored.getSampled();
     if (sampled || (wanted.getWhenFullValue() != 0 && stored.getWhenFullValue() == 0)) {
-      throw Errors.of(
-          Status.Code.ALREADY_EXISTS,
-          ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+      throw MetricChecks.exists(
           "metric %s exists without the option %s, which cannot be added. Create a metric with another name"
               .formatted(stored.getName(), sampled ? "sampled" : "when_full"));
     }

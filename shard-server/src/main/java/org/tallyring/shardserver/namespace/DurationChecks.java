@@ -82,9 +82,6 @@ final class DurationChecks {
 
   private static StatusRuntimeException badParameter(String field, long value, String rule) {
     String name = "namespace." + field;
-    return Errors.invalid(
-        ErrorReason.ERROR_REASON_BAD_PARAMETER,
-        name,
-        name + ": " + value + " (expected: " + rule + ")");
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, value, rule);
   }
 }

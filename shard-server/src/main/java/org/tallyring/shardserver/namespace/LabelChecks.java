@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.namespace;
 
-import io.grpc.Status.Code;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -62,9 +61,7 @@ final class LabelChecks {
    */
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
     if (Collections.indexOfSubList(stored.getLabelsList(), wanted.getLabelsList()) != 0) {
-      throw Errors.of(
-          Code.ALREADY_EXISTS,
-          ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+      throw MetricChecks.exists(
           "metric "
               + wanted.getName()
               + " already exists with "

@@ -23,9 +23,7 @@ final class LimitChecks {
       long value = limit.of(limits);
       if (limit.isSet(limits) && (value < 1 || value > MAX_LIMIT)) {
         throw Errors.invalid(
-            ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            limit.text(),
-            limit.text() + ": " + value + " (expected: 1.." + MAX_LIMIT + ")");
+            ErrorReason.ERROR_REASON_BAD_PARAMETER, limit.text(), value, "1.." + MAX_LIMIT);
       }
     }
     if (!limits.getUnknownFields().asMap().isEmpty()) {
@@ -33,7 +31,8 @@ final class LimitChecks {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "limits",
-          "limits: unknown to this server version (expected: " + names() + ")");
+          "unknown to this server version",
+          names());
     }
   }
 
@@ -41,11 +40,7 @@ final class LimitChecks {
   static NamespaceLimit named(String name) {
     return NamespaceLimit.named(name)
         .orElseThrow(
-            () ->
-                Errors.invalid(
-                    ErrorReason.ERROR_REASON_BAD_PARAMETER,
-                    "removed",
-                    "removed: " + name + " (expected: " + names() + ")"));
+            () -> Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, "removed", name, names()));
   }
 
   private static String names() {

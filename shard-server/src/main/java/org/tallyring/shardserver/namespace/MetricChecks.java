@@ -30,15 +30,14 @@ final class MetricChecks {
         throw Errors.invalid(
             ErrorReason.ERROR_REASON_BAD_NAME,
             "metrics.name",
-            "metrics.name: " + metric.getName() + " twice (expected: distinct names)");
+            metric.getName() + " twice",
+            "distinct names");
       }
     }
     LabelChecks.check(metrics);
     if (metrics.size() > MAX_METRICS) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_SIZE,
-          "metrics",
-          "metrics: " + metrics.size() + " (expected: at most " + MAX_METRICS + ")");
+          ErrorReason.ERROR_REASON_BAD_SIZE, "metrics", metrics.size(), "at most " + MAX_METRICS);
     }
   }
 
@@ -62,6 +61,11 @@ final class MetricChecks {
     return Errors.invalid(ErrorReason.ERROR_REASON_BAD_STRATEGY, field, violation);
   }
 
+  /** The error for a namespace or a metric that exists with another definition. */
+  static StatusRuntimeException exists(String message) {
+    return Errors.of(Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_NAMESPACE_EXISTS, message);
+  }
+
   /** Rejects a different strategy, labels, scale or minimum for an existing metric. */
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
     boolean strategyOmitted =
@@ -69,9 +73,7 @@ final class MetricChecks {
     // A service that creates its metric at every start must still start after the swap.
     boolean swapped = Namespaces.swapsWhenFull(wanted) && stored.hasHeavyHitters();
     if (!strategyOmitted && !swapped && !Strategy.of(stored).equals(Strategy.of(wanted))) {
-      throw Errors.of(
-          Code.ALREADY_EXISTS,
-          ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+      throw exists(
           "metric "
               + wanted.getName()
               + " already exists with another strategy. Use another name, or"

@@ -122,9 +122,7 @@ public final class NamespaceEditor {
                   withoutOmittedSettings(stored.value(), wanted, completed);
               comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
               if (!userFields(comparable).equals(userFields(completed))) {
-                throw Errors.of(
-                    Code.ALREADY_EXISTS,
-                    ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+                throw MetricChecks.exists(
                     "namespace "
                         + wanted.getName()
                         + " already exists with another definition. Use another name, or"
@@ -169,9 +167,7 @@ public final class NamespaceEditor {
     for (MetricDefinition metric : wanted.getMetricsList()) {
       int index = metricIndex(stored, metric.getName());
       if (index < 0) {
-        throw Errors.of(
-            Code.ALREADY_EXISTS,
-            ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+        throw MetricChecks.exists(
             "namespace "
                 + stored.getName()
                 + " already exists without the metric "

@@ -49,7 +49,8 @@ final class RuleChecks {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_RULE,
           "rules",
-          "rules: " + definition.getRulesCount() + " (expected: at most " + MAX_RULES + ")");
+          definition.getRulesCount(),
+          "at most " + MAX_RULES);
     }
   }
 
@@ -344,9 +345,6 @@ final class RuleChecks {
   }
 
   private static RuntimeException bad(String field, Object value, String expected) {
-    return Errors.invalid(
-        ErrorReason.ERROR_REASON_BAD_RULE,
-        "rule." + field,
-        "rule." + field + ": " + value + " (expected: " + expected + ")");
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_RULE, "rule." + field, value, expected);
   }
 }

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.namespace;
 
-import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -65,9 +64,7 @@ final class TimeZones {
     String storedName = stored.getTimeZone().getName();
     String name = wanted.getTimeZone().getName();
     if (wanted.hasTimeZone() && !name.equals(storedName)) {
-      throw Errors.of(
-          Code.ALREADY_EXISTS,
-          ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+      throw MetricChecks.exists(
           "namespace "
               + stored.getName()
               + " already exists with "

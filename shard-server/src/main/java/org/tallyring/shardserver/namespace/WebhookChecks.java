@@ -84,9 +84,6 @@ final class WebhookChecks {
   }
 
   private static RuntimeException bad(String field, String value, String expected) {
-    return Errors.invalid(
-        ErrorReason.ERROR_REASON_BAD_WEBHOOK,
-        field,
-        field + ": " + value + " (expected: " + expected + ")");
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_WEBHOOK, field, value, expected);
   }
 }

@@ -393,9 +393,7 @@ public final class CountsReader {
   public static void checkKeys(List<ByteString> keys) {
     if (keys.isEmpty() || keys.size() > MAX_KEYS) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_SIZE,
-          "keys",
-          "keys: " + keys.size() + " (expected: 1.." + MAX_KEYS + ")");
+          ErrorReason.ERROR_REASON_BAD_SIZE, "keys", keys.size(), "1.." + MAX_KEYS);
     }
     for (int i = 0; i < keys.size(); i++) {
       checkKey("keys[" + i + "]", keys.get(i));

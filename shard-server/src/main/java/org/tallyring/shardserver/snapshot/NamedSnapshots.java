@@ -29,8 +29,8 @@ import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.SnapshotStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.topology.name.NameRules;
 
 /**
  * The named snapshots of the cluster: records with the coordination service, which name their parts
@@ -68,14 +68,6 @@ public final class NamedSnapshots {
     return archive;
   }
 
-  /** Rejects an invalid snapshot name. */
-  static void checkName(String name) {
-    String violation = NameRules.violation("name", name);
-    if (violation != null) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "name", violation);
-    }
-  }
-
   /** Lists all snapshots, sorted by name. */
   List<SnapshotInfo> list() {
     return all().stream()
@@ -110,7 +102,7 @@ public final class NamedSnapshots {
 
   private List<Versioned<NamedSnapshot>> matching(String text) {
     SnapshotReference reference = SnapshotReference.parse(text);
-    checkName(reference.name());
+    NameChecks.check("name", reference.name());
     String namespace = reference.namespace();
     return Calls.mapStoreFailure(store.names()).join().stream()
         .filter(key -> SnapshotReference.parse(key).name().equals(reference.name()))
@@ -167,7 +159,7 @@ public final class NamedSnapshots {
   /** Reserves a name within its namespace for a new snapshot. */
   NamedSnapshot claim(NamedSnapshot begun) {
     String name = begun.getName();
-    checkName(name);
+    NameChecks.check("name", name);
     String namespace = begun.getNamespace().getName();
     String key = new SnapshotReference(namespace, name).toString();
     Versioned<NamedSnapshot> stored = read(key);

@@ -167,7 +167,8 @@ public final class RangeSnapshots {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_SIZE,
           "piece",
-          "piece: " + bytes + " bytes (expected: at most " + MAX_STAGED_BYTES + ")");
+          bytes + " bytes",
+          "at most " + MAX_STAGED_BYTES);
     }
     int rangeId = request.getRangeId();
     long uid = request.getPiece().getNamespaceUid();

@@ -22,6 +22,7 @@ import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
+import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.topology.range.RangeTable;
@@ -53,7 +54,7 @@ public final class SnapshotCreation {
 
   /** Creates a snapshot and reports progress. Cancelling the current gRPC context discards it. */
   void create(CreateSnapshotRequest request, Consumer<CreateSnapshotResponse> progress) {
-    NamedSnapshots.checkName(request.getName());
+    NameChecks.check("name", request.getName());
     String name = request.getNamespace();
     NamespaceDefinition namespace =
         namespaces.findStored(name.isEmpty() ? Namespaces.DEFAULT : name).join().value();

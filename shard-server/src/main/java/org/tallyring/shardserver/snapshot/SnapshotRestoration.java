@@ -24,10 +24,10 @@ import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
-import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -87,10 +87,7 @@ public final class SnapshotRestoration {
         request.getNamespace().isEmpty()
             ? snapshot.getNamespace().getName()
             : request.getNamespace();
-    String violation = NameRules.violation("namespace", name);
-    if (violation != null) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
-    }
+    NameChecks.check("namespace", name);
     Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
     NamespaceDefinition wanted =
         withOrigin(wanted(snapshot.getNamespace(), name, stored), snapshot);
@@ -135,15 +132,13 @@ public final class SnapshotRestoration {
 
   /** The keys of an inline namespace are not redistributed, so each must stay in its range. */
   private InlineNamespace checkedContent(RestoreSnapshotRequest request) {
-    NamedSnapshots.checkName(request.getName());
+    NameChecks.check("name", request.getName());
     InlineNamespace content;
     try {
       content = InlineNamespace.parseFrom(request.getContent());
     } catch (InvalidProtocolBufferException e) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
-          "content",
-          "content: malformed (expected: a namespace of a backup)");
+          ErrorReason.ERROR_REASON_BAD_SNAPSHOT, "content", "malformed", "a namespace of a backup");
     }
     NamespaceEditor.check(content.getDefinition());
     String name = content.getDefinition().getName();
