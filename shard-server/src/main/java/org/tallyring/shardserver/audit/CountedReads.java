@@ -242,10 +242,7 @@ public final class CountedReads {
                 .setLapsed(gap)
                 .setNamespace(request.getNamespace())
                 .build());
-    if (held == null) {
-      throw RangeOwners.unavailable(range.rangeId());
-    }
-    RangeRecord stored = held.join();
+    RangeRecord stored = RangeOwners.served(range.rangeId(), held).join();
     if (request.getRetentionMillis() > 0 && !stored.containsHolds(request.getArchive())) {
       throw LimitErrors.fixed(
           "archives",
@@ -270,9 +267,7 @@ public final class CountedReads {
       boolean forwarded,
       Function<AdminServiceFutureStub, ListenableFuture<R>> remote,
       BiFunction<RangeHandle, AppliedJournal, R> local) {
-    if (rangeId < 0 || rangeId >= shard.table().rangeCount()) {
-      throw RangeOwners.noSuchRange(rangeId, shard.table().rangeCount());
-    }
+    RangeOwners.checkRange(rangeId, shard.table().rangeCount());
     Optional<RangeHandle> range =
         ranges.find(rangeId).filter(held -> held.state() == RangeState.SERVING);
     if (range.isPresent()) {
@@ -288,10 +283,8 @@ public final class CountedReads {
 
   private <R> R withJournal(RangeHandle range, BiFunction<RangeHandle, AppliedJournal, R> reader) {
     try {
-      AppliedJournal journal = ranges.audit().journal(range).join();
-      if (journal == null) {
-        throw RangeOwners.unavailable(range.rangeId());
-      }
+      AppliedJournal journal =
+          RangeOwners.served(range.rangeId(), ranges.audit().journal(range).join());
       try (StoredJournal stored = journal.stored()) {
         // A replaced owner would miss deletions, and take a newer cursor for a gap.
         if (stored.record().getEpoch() != journal.end().epoch()) {

@@ -58,9 +58,7 @@ public final class HistoryRepairs {
       RepairHistoryRequest request, ServerCallStreamObserver<RepairHistoryResponse> call) {
     ClusterView view = watch.view();
     int rangeId = request.getRangeId();
-    if (rangeId < 0 || rangeId >= view.config().getRangeCount()) {
-      throw RangeOwners.noSuchRange(rangeId, view.config().getRangeCount());
-    }
+    RangeOwners.checkRange(rangeId, view.config().getRangeCount());
     Member assigned = view.members().get(view.assigned(rangeId));
     if (assigned != null && assigned.getId().equals(shardId)) {
       // Without a handler, a message to a caller that has cancelled would throw.

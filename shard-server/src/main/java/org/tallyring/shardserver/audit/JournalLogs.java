@@ -43,10 +43,7 @@ public final class JournalLogs {
    */
   public void begin(ReadLogRequest request, ServerCallStreamObserver<ReadLogResponse> call) {
     int rangeId = request.getRangeId();
-    int rangeCount = watch.view().config().getRangeCount();
-    if (rangeId < 0 || rangeId >= rangeCount) {
-      throw RangeOwners.noSuchRange(rangeId, rangeCount);
-    }
+    RangeOwners.checkRange(rangeId, watch.view().config().getRangeCount());
     JournalPosition from = request.getFrom();
     if (from.getSegment() < 0 || from.getEntry() < 0) {
       throw Errors.invalid(

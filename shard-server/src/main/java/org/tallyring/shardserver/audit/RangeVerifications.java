@@ -94,9 +94,7 @@ public final class RangeVerifications {
   private static Set<Integer> wanted(List<Integer> requested, int rangeCount) {
     Set<Integer> wanted = new TreeSet<>(requested);
     for (int rangeId : wanted) {
-      if (rangeId < 0 || rangeId >= rangeCount) {
-        throw RangeOwners.noSuchRange(rangeId, rangeCount);
-      }
+      RangeOwners.checkRange(rangeId, rangeCount);
     }
     for (int rangeId = 0; requested.isEmpty() && rangeId < rangeCount; rangeId++) {
       wanted.add(rangeId);

@@ -89,11 +89,9 @@ public final class RangeCorrections {
     CompletableFuture<@Nullable List<CountedRows>> result =
         request.getDryRun() ? range.read(positions) : range.append(entry, positions);
     return result.thenApply(
-        remaining -> {
-          if (remaining == null) {
-            throw RangeOwners.unavailable(rangeId);
-          }
-          return ResetRangeSourceResponse.newBuilder().addAllPositions(remaining).build();
-        });
+        remaining ->
+            ResetRangeSourceResponse.newBuilder()
+                .addAllPositions(RangeOwners.served(rangeId, remaining))
+                .build());
   }
 }

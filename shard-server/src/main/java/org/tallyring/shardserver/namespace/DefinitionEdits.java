@@ -66,7 +66,7 @@ public final class DefinitionEdits {
     return next.build();
   }
 
-  private static int indexOf(NamespaceDefinition stored, String metric) {
+  static int indexOf(NamespaceDefinition stored, String metric) {
     NameChecks.check("metric", metric);
     int index = NamespaceEditor.metricIndex(stored, metric);
     if (index < 0) {

@@ -61,6 +61,12 @@ public final class NamespaceDirectory {
       return CompletableFuture.failedFuture(
           Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation));
     }
+    return readExisting(store, name);
+  }
+
+  /** Reads a definition from the store, and fails if there is none. */
+  static CompletableFuture<Versioned<NamespaceDefinition>> readExisting(
+      NamespaceStore store, String name) {
     return Calls.mapStoreFailure(store.read(name))
         .thenApply(
             stored -> {

@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.namespace;
 
+import com.google.common.collect.Iterables;
 import io.grpc.Status.Code;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -210,14 +210,8 @@ public final class NamespaceEditor {
           ErrorReason.ERROR_REASON_NAMESPACE_PROTECTED,
           "namespace " + name + " is built in and cannot be deleted");
     }
-    return Calls.mapStoreFailure(store.read(name))
-        .thenCompose(
-            stored -> {
-              if (stored.version() == Versioned.ABSENT) {
-                throw NamespaceDirectory.namespaceNotFound(name);
-              }
-              return Calls.mapStoreFailure(store.delete(stored));
-            })
+    return NamespaceDirectory.readExisting(store, name)
+        .thenCompose(stored -> Calls.mapStoreFailure(store.delete(stored)))
         .exceptionallyCompose(ConflictException.recover(() -> delete(name)));
   }
 
@@ -255,10 +249,7 @@ public final class NamespaceEditor {
     return change(
         namespace,
         stored -> {
-          int index = metricIndex(stored, metric.getName());
-          if (index < 0) {
-            throw NamespaceDirectory.metricNotFound(stored, metric.getName());
-          }
+          int index = DefinitionEdits.indexOf(stored, metric.getName());
           MetricDefinition current = stored.getMetrics(index);
           MetricDefinition wanted =
               request.getResetParameters()
@@ -332,15 +323,9 @@ public final class NamespaceEditor {
   public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
     return changeRules(
         name,
-        rules -> {
-          List<ThresholdRule> changed = new ArrayList<>(rules);
-          int index = indexOf(rules, rule.getName());
-          if (index < 0) {
-            changed.add(rule);
-          } else {
-            changed.set(index, rule);
-          }
-          return changed;
+        stored -> {
+          int index = indexOf(stored.getRulesList(), rule.getName());
+          return index < 0 ? stored.addRules(rule) : stored.setRules(index, rule);
         });
   }
 
@@ -348,14 +333,12 @@ public final class NamespaceEditor {
     NameChecks.check("name", rule);
     return changeRules(
         name,
-        rules -> {
-          int index = indexOf(rules, rule);
+        stored -> {
+          int index = indexOf(stored.getRulesList(), rule);
           if (index < 0) {
             throw RuleChecks.notFound(rule);
           }
-          List<ThresholdRule> changed = new ArrayList<>(rules);
-          changed.remove(index);
-          return changed;
+          return stored.removeRules(index);
         });
   }
 
@@ -364,16 +347,12 @@ public final class NamespaceEditor {
   }
 
   private CompletableFuture<NamespaceDefinition> changeRules(
-      String name, UnaryOperator<List<ThresholdRule>> change) {
+      String name, UnaryOperator<NamespaceDefinition.Builder> change) {
     String namespace = checkedOrDefault(name);
     return change(
         namespace,
         stored -> {
-          NamespaceDefinition changed =
-              stored.toBuilder()
-                  .clearRules()
-                  .addAllRules(change.apply(stored.getRulesList()))
-                  .build();
+          NamespaceDefinition changed = change.apply(stored.toBuilder()).build();
           if (!changed.equals(stored)) {
             RuleChecks.check(changed);
           }
@@ -388,12 +367,9 @@ public final class NamespaceEditor {
    */
   CompletableFuture<NamespaceDefinition> change(
       String name, UnaryOperator<NamespaceDefinition> change) {
-    return Calls.mapStoreFailure(store.read(name))
+    return NamespaceDirectory.readExisting(store, name)
         .thenCompose(
             stored -> {
-              if (stored.version() == Versioned.ABSENT) {
-                throw NamespaceDirectory.namespaceNotFound(name);
-              }
               NamespaceDefinition changed = change.apply(stored.value());
               if (changed.equals(stored.value())) {
                 return CompletableFuture.completedFuture(stored.value());
@@ -415,13 +391,8 @@ public final class NamespaceEditor {
     return namespace;
   }
 
-  /** The index of a metric in a definition, or -1. */
+  /** The index of a metric in its namespace; negative if there is none. */
   static int metricIndex(NamespaceDefinition namespace, String metric) {
-    for (int i = 0; i < namespace.getMetricsCount(); i++) {
-      if (namespace.getMetrics(i).getName().equals(metric)) {
-        return i;
-      }
-    }
-    return -1;
+    return Iterables.indexOf(namespace.getMetricsList(), each -> each.getName().equals(metric));
   }
 }

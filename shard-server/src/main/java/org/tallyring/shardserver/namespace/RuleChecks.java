@@ -57,9 +57,7 @@ final class RuleChecks {
   private static void check(ThresholdRule rule, NamespaceDefinition definition) {
     NameChecks.check("rule.name", rule.getName());
     MetricDefinition metric =
-        definition.getMetricsList().stream()
-            .filter(each -> each.getName().equals(rule.getMetric()))
-            .findFirst()
+        Namespaces.metric(definition, rule.getMetric())
             .orElseThrow(() -> NamespaceDirectory.metricNotFound(definition, rule.getMetric()));
     if (metric.hasHeavyHitters()) {
       throw bad(

@@ -25,9 +25,7 @@ public final class HandOffCalls {
   public static void respond(
       ShardRanges ranges, HandOffRangeRequest request, StreamObserver<HandOffRangeResponse> call) {
     int rangeId = request.getRangeId();
-    if (rangeId < 0 || rangeId >= ranges.rangeCount()) {
-      throw RangeOwners.noSuchRange(rangeId, ranges.rangeCount());
-    }
+    RangeOwners.checkRange(rangeId, ranges.rangeCount());
     Calls.respond(
         call,
         ranges

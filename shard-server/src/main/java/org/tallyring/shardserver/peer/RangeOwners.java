@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -63,6 +64,21 @@ public final class RangeOwners {
             + " (expected: 0.."
             + (rangeCount - 1)
             + ")");
+  }
+
+  /** Throws {@link #noSuchRange} unless the cluster has the range. */
+  public static void checkRange(int rangeId, int rangeCount) {
+    if (rangeId < 0 || rangeId >= rangeCount) {
+      throw noSuchRange(rangeId, rangeCount);
+    }
+  }
+
+  /** Returns a result of a range, or throws {@link #unavailable} for the null of a lost range. */
+  public static <T> T served(int rangeId, @Nullable T result) {
+    if (result == null) {
+      throw unavailable(rangeId);
+    }
+    return result;
   }
 
   /** The retryable error for a range that no shard currently serves. */

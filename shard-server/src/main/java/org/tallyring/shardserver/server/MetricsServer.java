@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Grant;
 import org.tallyring.access.RequiredPermission;
@@ -46,6 +47,26 @@ public final class MetricsServer implements AutoCloseable {
 
   private static final Set<String> PATHS = Set.of("/metrics", "/healthz", "/livez", "/readyz");
 
+  /**
+   * The sources of the responses.
+   *
+   * @param exposure the warning of {@code security}; computed once, because it may need a DNS
+   *     lookup
+   */
+  private record Pages(
+      PrometheusMeterRegistry registry,
+      Supplier<Health> health,
+      BooleanSupplier ready,
+      ServerSecurity security,
+      Optional<String> exposure) {
+
+    Optional<String> warning() {
+      return Stream.of(StateMemory.ofProcess().warning(), exposure, security.certificateWarning())
+          .flatMap(Optional::stream)
+          .reduce((first, second) -> first + "; " + second);
+    }
+  }
+
   private final HttpServer server;
   private final ExecutorService threads;
 
@@ -71,7 +92,7 @@ public final class MetricsServer implements AutoCloseable {
       throws IOException {
     BooleanSupplier ready = () -> health.get().isServing() && !busy.getAsBoolean();
     return start(
-        host, port, registry, health, ready, StateMemory.ofProcess()::warning, ServerSecurity.NONE);
+        host, port, new Pages(registry, health, ready, ServerSecurity.NONE, Optional.empty()));
   }
 
   /**
@@ -88,45 +109,16 @@ public final class MetricsServer implements AutoCloseable {
       BooleanSupplier ready,
       ServerSecurity security)
       throws IOException {
-    // Computed once, because the host may need a DNS lookup.
-    Optional<String> securityWarning = security.warning(host);
-    return start(
-        host,
-        port,
-        registry,
-        health,
-        ready,
-        () ->
-            joinWarnings(
-                joinWarnings(StateMemory.ofProcess().warning(), securityWarning),
-                security.certificateWarning()),
-        security);
+    return start(host, port, new Pages(registry, health, ready, security, security.warning(host)));
   }
 
-  private static Optional<String> joinWarnings(Optional<String> one, Optional<String> other) {
-    return one.isPresent() && other.isPresent()
-        ? Optional.of(one.get() + "; " + other.get())
-        : one.or(() -> other);
-  }
-
-  /** Starts a server whose {@code /healthz} also reports the given warning. */
-  static MetricsServer start(
-      String host,
-      int port,
-      PrometheusMeterRegistry registry,
-      Supplier<Health> health,
-      BooleanSupplier ready,
-      Supplier<Optional<String>> warning,
-      ServerSecurity security)
-      throws IOException {
-    HttpServer server = bind(new InetSocketAddress(host, port), security);
+  private static MetricsServer start(String host, int port, Pages pages) throws IOException {
+    HttpServer server = bind(new InetSocketAddress(host, port), pages.security);
     ExecutorService threads =
         Executors.newFixedThreadPool(
             THREADS, new ThreadFactoryBuilder().setNameFormat("metrics").setDaemon(true).build());
     server.setExecutor(threads);
-    server.createContext(
-        "/",
-        exchange -> handle(exchange, registry, health, ready, warning, security.authenticator()));
+    server.createContext("/", exchange -> handle(exchange, pages));
     server.start();
     return new MetricsServer(server, threads);
   }
@@ -142,14 +134,7 @@ public final class MetricsServer implements AutoCloseable {
     return server;
   }
 
-  private static void handle(
-      HttpExchange exchange,
-      PrometheusMeterRegistry registry,
-      Supplier<Health> health,
-      BooleanSupplier ready,
-      Supplier<Optional<String>> warning,
-      Authenticator gate)
-      throws IOException {
+  private static void handle(HttpExchange exchange, Pages pages) throws IOException {
     try (exchange) {
       String path = exchange.getRequestURI().getPath();
       if (!PATHS.contains(path)) {
@@ -161,15 +146,15 @@ public final class MetricsServer implements AutoCloseable {
         exchange.getResponseHeaders().set("Allow", "GET");
         send(exchange, 405, "method: " + exchange.getRequestMethod() + " (expected: GET)\n");
       } else if (path.equals("/metrics")) {
-        sendMetrics(exchange, registry, gate);
+        sendMetrics(exchange, pages.registry, pages.security.authenticator());
       } else if (path.equals("/livez")) {
         send(exchange, 200, "alive\n");
       } else if (path.equals("/readyz")) {
-        boolean isReady = ready.getAsBoolean();
+        boolean isReady = pages.ready.getAsBoolean();
         send(exchange, isReady ? 200 : 503, isReady ? "ready\n" : "not ready\n");
       } else {
-        Health current = health.get();
-        send(exchange, current.isServing() ? 200 : 503, sentence(current, warning.get()) + "\n");
+        Health current = pages.health.get();
+        send(exchange, current.isServing() ? 200 : 503, sentence(current, pages.warning()) + "\n");
       }
     }
   }

@@ -67,9 +67,7 @@ public final class RangeBackups {
   public void begin(
       BackUpRangeRequest request, ServerCallStreamObserver<BackUpRangeResponse> call) {
     int rangeId = request.getRangeId();
-    if (rangeId < 0 || rangeId >= table.rangeCount()) {
-      throw RangeOwners.noSuchRange(rangeId, table.rangeCount());
-    }
+    RangeOwners.checkRange(rangeId, table.rangeCount());
     Optional<RangeHandle> held =
         ranges.find(rangeId).filter(range -> range.state() == RangeState.SERVING);
     if (held.isPresent()) {

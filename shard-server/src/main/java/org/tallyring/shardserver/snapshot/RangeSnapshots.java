@@ -68,10 +68,7 @@ public final class RangeSnapshots {
   private CompletableFuture<CutNamespaceResponse> capture(
       CutNamespaceRequest request, Context call) {
     RangeHandle range = owned(request.getRangeId());
-    RangeJournal.Pin pin = range.pin();
-    if (pin == null) {
-      throw RangeOwners.unavailable(request.getRangeId());
-    }
+    RangeJournal.Pin pin = RangeOwners.served(range.rangeId(), range.pin());
     return range
         .capture(
             request.getNamespace(),
@@ -99,10 +96,7 @@ public final class RangeSnapshots {
     } catch (CompletionException e) {
       throw unreadable(range.rangeId(), e);
     }
-    if (position == null) {
-      throw RangeOwners.unavailable(range.rangeId());
-    }
-    return position.cursor(0).getEntry();
+    return RangeOwners.served(range.rangeId(), position).cursor(0).getEntry();
   }
 
   private NamedSnapshotPart store(
@@ -179,10 +173,7 @@ public final class RangeSnapshots {
             engine -> engine.reads().restoredUpTo(uid))
         .thenApply(
             restoredUpTo -> {
-              if (restoredUpTo == null) {
-                throw RangeOwners.unavailable(rangeId);
-              }
-              if (restoredUpTo < sequence) {
+              if (RangeOwners.served(rangeId, restoredUpTo) < sequence) {
                 throw Errors.of(
                     Code.FAILED_PRECONDITION,
                     ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
@@ -218,14 +209,8 @@ public final class RangeSnapshots {
 
   private <T> CompletableFuture<T> append(int rangeId, JournalEntry.Builder entry, T response) {
     return owned(rangeId)
-        .append(entry.build(), engine -> true)
-        .thenApply(
-            done -> {
-              if (done == null) {
-                throw RangeOwners.unavailable(rangeId);
-              }
-              return response;
-            });
+        .append(entry.build(), engine -> response)
+        .thenApply(done -> RangeOwners.served(rangeId, done));
   }
 
   private RangeHandle owned(int rangeId) {
