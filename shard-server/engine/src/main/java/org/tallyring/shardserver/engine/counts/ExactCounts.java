@@ -16,4 +16,7 @@ sealed interface ExactCounts extends SlotCounts
 
   /** A copy-on-write view that later additions do not affect. Any thread may read it. */
   ExactCounts frozen();
+
+  /** The approximate heap size. */
+  long bytes();
 }

@@ -50,10 +50,4 @@ public record LayeredSummary(Summary head, List<Layer> layers, HistoryReads read
     }
     return stored;
   }
-
-  /** Returns 0: the head and the layers belong to their bucket. */
-  @Override
-  public long bytes() {
-    return 0;
-  }
 }

@@ -81,4 +81,7 @@ public interface Summary extends SlotCounts {
    * @param emit writes {@code state} as a piece
    */
   void write(CellCursor cells, BucketState.Builder state, int maxContentBytes, Runnable emit);
+
+  /** The approximate heap size. */
+  long bytes();
 }

@@ -71,12 +71,6 @@ public final class CountSum implements SlotCounts {
     return lower;
   }
 
-  @Override
-  public long bytes() {
-    long existing = Arrays.stream(pages).filter(page -> page != null).count();
-    return existing * PAGE_SLOTS * Long.BYTES + (long) pages.length * Integer.BYTES;
-  }
-
   private long[] pageOf(int index) {
     long @Nullable [] page = index < pages.length ? pages[index] : null;
     return page == null ? addPage(index) : page;

@@ -97,12 +97,6 @@ public final class LayeredCounts implements SlotCounts {
     heads.forEach(head -> head.addTo(sum, sign));
   }
 
-  /** Returns 0: heads and layers belong to their buckets. */
-  @Override
-  public long bytes() {
-    return 0;
-  }
-
   private CountSum scanned() {
     return reads.get(layers, () -> scan(layers), new CountSum());
   }

@@ -33,10 +33,4 @@ public final class NegatedCounts implements SlotCounts {
   public void addTo(CountSum sum, int sign) {
     counts.addTo(sum, -sign);
   }
-
-  /** Returns 0: the counts belong to the bucket. */
-  @Override
-  public long bytes() {
-    return 0;
-  }
 }

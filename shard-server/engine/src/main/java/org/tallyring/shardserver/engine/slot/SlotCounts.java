@@ -25,9 +25,6 @@ public interface SlotCounts {
     return lower + highest[0];
   }
 
-  /** The approximate heap size. */
-  long bytes();
-
   /**
    * Adds all counts to a sum.
    *

@@ -161,11 +161,5 @@ record DistinctStrategy(int log2Registers) implements CellStrategy {
       }
       return lower;
     }
-
-    /** Returns 0: the sketches belong to the buckets. */
-    @Override
-    public long bytes() {
-      return 0;
-    }
   }
 }

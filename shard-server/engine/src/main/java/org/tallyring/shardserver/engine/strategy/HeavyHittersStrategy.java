@@ -434,11 +434,5 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     public int forEach(long lowest, Consumer consumer) {
       throw new KeysNotHeldException(metric);
     }
-
-    /** Returns 0: the counters belong to the buckets. */
-    @Override
-    public long bytes() {
-      return 0;
-    }
   }
 }

@@ -25,10 +25,4 @@ record HitCounts(HitLog log, long startMillis, long endMillis) implements SlotCo
         });
     return lower[0];
   }
-
-  /** Returns 0: the hits belong to the log. */
-  @Override
-  public long bytes() {
-    return 0;
-  }
 }
