@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
@@ -28,6 +29,7 @@ import org.tallyring.node.zookeeper.LocalZooKeeper;
 import org.tallyring.node.zookeeper.QuorumTls;
 import org.tallyring.node.zookeeper.ZooKeeperPeer;
 import org.tallyring.node.zookeeper.ZooKeeperPort;
+import org.tallyring.node.zookeeper.ZooKeeperSettings;
 import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Waits;
 
@@ -55,15 +57,17 @@ final class EnsembleTest {
       for (int id = 1; id <= 3; id++) {
         servers.add(
             EnsembleZooKeeper.start(
-                directory.resolve("server-" + id),
-                HOST,
-                HOST,
-                ports.get(id - 1),
-                TICK_MILLIS,
-                id,
-                peers,
-                ZooKeeperPort.PLAIN,
-                QuorumTls.PLAIN));
+                new ZooKeeperSettings(
+                    directory.resolve("server-" + id),
+                    Optional.empty(),
+                    HOST,
+                    Optional.of(HOST),
+                    ports.get(id - 1),
+                    TICK_MILLIS,
+                    id,
+                    peers,
+                    ZooKeeperPort.PLAIN,
+                    QuorumTls.PLAIN)));
       }
       // With equal logs, the highest id wins every election.
       awaitModes(ports, "follower", "follower", "leader");
@@ -135,15 +139,17 @@ final class EnsembleTest {
         copy(single, data);
         servers.add(
             EnsembleZooKeeper.start(
-                data,
-                HOST,
-                HOST,
-                ports.get(id - 1),
-                TICK_MILLIS,
-                id,
-                peers,
-                ZooKeeperPort.PLAIN,
-                QuorumTls.PLAIN));
+                new ZooKeeperSettings(
+                    data,
+                    Optional.empty(),
+                    HOST,
+                    Optional.of(HOST),
+                    ports.get(id - 1),
+                    TICK_MILLIS,
+                    id,
+                    peers,
+                    ZooKeeperPort.PLAIN,
+                    QuorumTls.PLAIN)));
       }
       for (int i = 0; i < servers.size(); i++) {
         servers.get(i).serving().get(1, TimeUnit.MINUTES);
@@ -170,15 +176,17 @@ final class EnsembleTest {
     assertThatThrownBy(
             () ->
                 EnsembleZooKeeper.start(
-                    directory,
-                    HOST,
-                    HOST,
-                    ports.get(0),
-                    TICK_MILLIS,
-                    1,
-                    peers,
-                    ZooKeeperPort.PLAIN,
-                    QuorumTls.PLAIN))
+                    new ZooKeeperSettings(
+                        directory,
+                        Optional.empty(),
+                        HOST,
+                        Optional.of(HOST),
+                        ports.get(0),
+                        TICK_MILLIS,
+                        1,
+                        peers,
+                        ZooKeeperPort.PLAIN,
+                        QuorumTls.PLAIN)))
         .hasMessage(
             directory
                 + " holds the data of server 2, not of server 1; check zookeeper.id and zookeeper.data-dir");
@@ -193,15 +201,17 @@ final class EnsembleTest {
       assertThatThrownBy(
               () ->
                   EnsembleZooKeeper.start(
-                      directory,
-                      HOST,
-                      HOST,
-                      port,
-                      TICK_MILLIS,
-                      1,
-                      peers,
-                      ZooKeeperPort.PLAIN,
-                      QuorumTls.PLAIN))
+                      new ZooKeeperSettings(
+                          directory,
+                          Optional.empty(),
+                          HOST,
+                          Optional.of(HOST),
+                          port,
+                          TICK_MILLIS,
+                          1,
+                          peers,
+                          ZooKeeperPort.PLAIN,
+                          QuorumTls.PLAIN)))
           .hasMessageStartingWith(HOST + ":" + port + ": ");
     }
   }
@@ -218,15 +228,17 @@ final class EnsembleTest {
               new ZooKeeperPeer(2, HOST, ports.get(3), second.getLocalPort()));
       EnsembleZooKeeper first =
           EnsembleZooKeeper.start(
-              directory,
-              HOST,
-              "127.0.0.2",
-              ports.get(0),
-              TICK_MILLIS,
-              1,
-              peers,
-              ZooKeeperPort.PLAIN,
-              QuorumTls.PLAIN);
+              new ZooKeeperSettings(
+                  directory,
+                  Optional.empty(),
+                  HOST,
+                  Optional.of("127.0.0.2"),
+                  ports.get(0),
+                  TICK_MILLIS,
+                  1,
+                  peers,
+                  ZooKeeperPort.PLAIN,
+                  QuorumTls.PLAIN));
 
       // The first server closes the connection, and waits for the second to connect back.
       try (first;

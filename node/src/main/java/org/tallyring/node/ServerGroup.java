@@ -108,17 +108,7 @@ public final class ServerGroup implements AutoCloseable {
               data, settings.host(), settings.port(), settings.tickMillis(), settings.clientTls()));
       return CompletableFuture.completedFuture(null);
     }
-    EnsembleZooKeeper server =
-        EnsembleZooKeeper.start(
-            data,
-            settings.host(),
-            settings.quorumHost().orElseThrow(),
-            settings.port(),
-            settings.tickMillis(),
-            settings.id(),
-            settings.peers(),
-            settings.clientTls(),
-            settings.quorumTls());
+    EnsembleZooKeeper server = EnsembleZooKeeper.start(settings);
     voter = server;
     failWith(closeOnStop(server).stopped());
     checks.add(() -> StorageHealth.of(server));

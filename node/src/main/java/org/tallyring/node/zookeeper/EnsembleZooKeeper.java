@@ -11,7 +11,6 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -267,31 +266,14 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   /**
    * Starts a server, and returns once leader election has begun.
    *
-   * @param dataDir holds the snapshots and the transaction log; may come from a single server
-   * @param host the listen address for clients
-   * @param quorumHost the listen address for the other servers
-   * @param port the client port
-   * @param tickMillis ZooKeeper's tickTime, as for {@link LocalZooKeeper}
-   * @param id this server's id among the peers
-   * @param peers all servers, including this one
-   * @param clientTls the TLS mode of the client port
-   * @param quorumTls the TLS mode between the servers; TLS requires a client port that supports it
    * @throws IOException if the directory is unusable or belongs to another server, or a port cannot
    *     be bound
    */
-  public static EnsembleZooKeeper start(
-      Path dataDir,
-      String host,
-      String quorumHost,
-      int port,
-      int tickMillis,
-      int id,
-      List<ZooKeeperPeer> peers,
-      ZooKeeperPort clientTls,
-      QuorumTls quorumTls)
-      throws IOException {
+  public static EnsembleZooKeeper start(ZooKeeperSettings settings) throws IOException {
+    int id = settings.id();
+    String quorumHost = settings.quorumHost().orElseThrow();
     LocalZooKeeper.limitLogPreallocation();
-    clientTls.prepare();
+    settings.clientTls().prepare();
     // The admin server would open another port, on all interfaces.
     System.setProperty("zookeeper.admin.enableServer", "false");
     // Closing a TLS connection to a silent peer can block the thread that elects or pings.
@@ -302,15 +284,15 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     System.setProperty(FastLeaderElection.MAX_NOTIFICATION_INTERVAL, "300");
     // A new leader whose voters have begun another election would wait for the whole initLimit.
     Leader.setMaxTimeToWaitForEpoch(ABANDONED_LEADER_MILLIS);
-    for (ZooKeeperPeer peer : peers) {
+    for (ZooKeeperPeer peer : settings.peers()) {
       if (peer.id() == id) {
         requireFree(quorumHost, peer.quorumPort());
         requireFree(quorumHost, peer.electionPort());
       }
     }
-    claim(dataDir, id);
-    QuorumPeerConfig config = config(dataDir, host, port, tickMillis, peers, clientTls, quorumTls);
-    EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir, quorumHost);
+    claim(settings.dataDir(), id);
+    QuorumPeerConfig config = config(settings);
+    EnsembleZooKeeper server = new EnsembleZooKeeper(settings.dataDir(), quorumHost);
     ServiceUtils.setSystemExitProcedure(
         code -> server.end(new IOException("ZooKeeper exited with code " + code)));
     new ThreadFactoryBuilder()
@@ -325,9 +307,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       throw new IOException(e.getCause());
     }
     server.files.start();
-    peers.stream()
+    settings.peers().stream()
         .filter(peer -> peer.id() == id)
-        .forEach(self -> ServerProbe.addLocal(self.host(), port, server::status));
+        .forEach(self -> ServerProbe.addLocal(self.host(), settings.port(), server::status));
     return server;
   }
 
@@ -357,19 +339,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
   }
 
-  private static QuorumPeerConfig config(
-      Path dataDir,
-      String host,
-      int port,
-      int tickMillis,
-      List<ZooKeeperPeer> peers,
-      ZooKeeperPort clientTls,
-      QuorumTls quorumTls)
-      throws IOException {
+  private static QuorumPeerConfig config(ZooKeeperSettings settings) throws IOException {
+    int tickMillis = settings.tickMillis();
     Properties properties = new Properties();
-    properties.setProperty("dataDir", dataDir.toString());
-    clientTls.configure(properties, host, port);
-    quorumTls.configure(properties, clientTls != ZooKeeperPort.PLAIN);
+    properties.setProperty("dataDir", settings.dataDir().toString());
+    settings.clientTls().configure(properties, settings.host(), settings.port());
+    settings.quorumTls().configure(properties, settings.clientTls() != ZooKeeperPort.PLAIN);
     properties.setProperty("tickTime", Integer.toString(tickMillis));
     properties.setProperty("initLimit", ticks(INIT_LIMIT_MILLIS, tickMillis));
     properties.setProperty("syncLimit", ticks(SYNC_LIMIT_MILLIS, tickMillis));
@@ -377,7 +352,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
         "maxSessionTimeout", Integer.toString(LocalZooKeeper.maxSessionTimeoutMillis(tickMillis)));
     properties.setProperty(
         "maxClientCnxns", Integer.toString(LocalZooKeeper.MAX_CONNECTIONS_PER_CLIENT));
-    peers.forEach(peer -> properties.setProperty("server." + peer.id(), peer.address()));
+    settings.peers().forEach(peer -> properties.setProperty("server." + peer.id(), peer.address()));
     QuorumPeerConfig config = new QuorumPeerConfig();
     try {
       config.parseProperties(properties);

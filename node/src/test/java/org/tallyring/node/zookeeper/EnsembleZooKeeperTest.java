@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.zookeeper.metrics.Counter;
 import org.apache.zookeeper.server.ServerMetrics;
@@ -172,15 +173,17 @@ final class EnsembleZooKeeperTest {
   private EnsembleZooKeeper start(int id, int port, List<ZooKeeperPeer> peers) throws IOException {
     EnsembleZooKeeper server =
         EnsembleZooKeeper.start(
-            data.resolve("server-" + id),
-            HOST,
-            HOST,
-            port,
-            200,
-            id,
-            peers,
-            ZooKeeperPort.PLAIN,
-            QuorumTls.PLAIN);
+            new ZooKeeperSettings(
+                data.resolve("server-" + id),
+                Optional.empty(),
+                HOST,
+                Optional.of(HOST),
+                port,
+                200,
+                id,
+                peers,
+                ZooKeeperPort.PLAIN,
+                QuorumTls.PLAIN));
     closer.register(server::close);
     return server;
   }

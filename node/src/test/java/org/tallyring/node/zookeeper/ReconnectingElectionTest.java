@@ -9,6 +9,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,7 +50,17 @@ final class ReconnectingElectionTest {
               new ZooKeeperPeer(ID, HOST, quorum.getLocalPort(), election.getLocalPort()));
     }
     return EnsembleZooKeeper.start(
-        data, HOST, HOST, clientPort, 200, ID, peers, ZooKeeperPort.PLAIN, QuorumTls.PLAIN);
+        new ZooKeeperSettings(
+            data,
+            Optional.empty(),
+            HOST,
+            Optional.of(HOST),
+            clientPort,
+            200,
+            ID,
+            peers,
+            ZooKeeperPort.PLAIN,
+            QuorumTls.PLAIN));
   }
 
   private static ServerSocket listen() throws IOException {
