@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.namespace.DefinitionField;
@@ -49,8 +50,8 @@ final class DefinitionDocument {
 
   private DefinitionDocument() {}
 
-  static void write(ObjectNode document, NamespaceDefinition namespace) {
-    document.put("name", namespace.getName());
+  static ObjectNode of(NamespaceDefinition namespace) {
+    ObjectNode document = Json.object().put("name", namespace.getName());
     ArrayNode metrics = document.putArray("metrics");
     namespace.getMetricsList().forEach(metric -> write(metrics.addObject(), metric));
     if (namespace.hasTimeZone()) {
@@ -62,6 +63,7 @@ final class DefinitionDocument {
         document.put(limit.text(), limit.of(namespace.getLimits()));
       }
     }
+    return document;
   }
 
   /** Writes the current usage for each limit that is set. */

@@ -106,9 +106,7 @@ record MetricsResource(ForwardedAdminService admin) {
   }
 
   static HttpResponse stored(Parameters parameters, NamespaceDefinition namespace) {
-    ObjectNode document = Json.object();
-    DefinitionDocument.write(document, namespace);
-    return parameters.reply().with(document);
+    return parameters.reply().with(DefinitionDocument.of(namespace));
   }
 
   private CompletableFuture<GetMetricStatsResponse> stats(String namespace) {

@@ -73,7 +73,7 @@ record NamespacesResource(ForwardedAdminService admin) {
                               each.getName(),
                               request.getNamesOnly()
                                   ? Json.object().put("name", each.getName())
-                                  : document(each)));
+                                  : DefinitionDocument.of(each)));
               return page.getNextCursor() == 0
                   ? CompletableFuture.completedFuture(null)
                   : readPages(request.setCursor(page.getNextCursor()), caller, found);
@@ -95,7 +95,7 @@ record NamespacesResource(ForwardedAdminService admin) {
 
   private CompletableFuture<HttpResponse> respondWithUsage(
       NamespaceDefinition namespace, Parameters parameters) {
-    ObjectNode document = document(namespace);
+    ObjectNode document = DefinitionDocument.of(namespace);
     if (!namespace.hasLimits()) {
       return CompletableFuture.completedFuture(parameters.reply().with(document));
     }
@@ -144,7 +144,8 @@ record NamespacesResource(ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getCreateNamespaceMethod(),
             CreateNamespaceRequest.newBuilder().setNamespace(definition).build())
-        .thenApply(response -> parameters.reply().with(document(response.getNamespace())));
+        .thenApply(
+            response -> parameters.reply().with(DefinitionDocument.of(response.getNamespace())));
   }
 
   /** Deletes a namespace and all its counts, immediately and irreversibly. */
@@ -158,11 +159,5 @@ record NamespacesResource(ForwardedAdminService admin) {
             AdminServiceGrpc.getDeleteNamespaceMethod(),
             DeleteNamespaceRequest.newBuilder().setName(namespace).build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", namespace)));
-  }
-
-  private static ObjectNode document(NamespaceDefinition namespace) {
-    ObjectNode document = Json.object();
-    DefinitionDocument.write(document, namespace);
-    return document;
   }
 }
