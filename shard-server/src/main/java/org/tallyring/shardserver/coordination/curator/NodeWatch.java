@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * Reports the changes of a node and its children, on ZooKeeper's event thread.
  *
  * <p>Curator's cache does not suit a node with many children. It rereads them all when the parent
- * is written, which {@link DeletableNodes} does at each deletion. After a reconnect it sends all
- * reads at once, and lease proofs and takeovers wait behind them.
+ * is written, which {@link ProtoNode} does at each deletion. After a reconnect it sends all reads
+ * at once, and lease proofs and takeovers wait behind them.
  */
 final class NodeWatch implements AutoCloseable {
 
