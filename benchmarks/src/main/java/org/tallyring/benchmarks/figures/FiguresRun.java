@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
-import org.tallyring.load.process.FreePorts;
-import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -43,8 +43,11 @@ public final class FiguresRun implements Callable<Integer> {
   }
 
   private static final ImmutableList<Load> LOADS =
-      ImmutableList.<Load>builder().add(WriteLoad.values()).add(ReadLoad.values()).build();
-  private static final int LAST_PORT_OFFSET = 30;
+      ImmutableList.<Load>builder()
+          .add(WriteLoad.values())
+          .add(ReadLoad.values())
+          .add(RestTopLoad.values())
+          .build();
   private static final double IDLE_CORES = 0.2;
   private static final int MAX_IDLE_WAIT_SECONDS = 10;
 
@@ -75,11 +78,7 @@ public final class FiguresRun implements Callable<Integer> {
   @Option(names = "--redis-server", paramLabel = "PROGRAM", description = "The Redis to start.")
   private String redisServer = "redis-server";
 
-  @Option(
-      names = "--data",
-      paramLabel = "DIR",
-      description = "The parent of the temporary data directories.")
-  private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+  @Mixin private ServerOptions options = new ServerOptions();
 
   private final Stopwatch elapsed = Stopwatch.createStarted();
   private final Samples standalone = new Samples();
@@ -135,24 +134,19 @@ public final class FiguresRun implements Callable<Integer> {
   }
 
   private void measureLayouts() throws IOException, InterruptedException {
-    Path tally = root.resolve("deploy/bin/tally");
-    data = data.toAbsolutePath();
-    Path directory = ServerProcess.directory(data);
-    int port = FreePorts.find(LAST_PORT_OFFSET);
-    ServerProcesses server = new ServerProcesses(tally, directory);
-    GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port);
-    // A hook, so that an interrupted run leaves nothing behind either.
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, cluster, directory)));
-    try (server) {
-      server.start("standalone", List.of("--port=" + port, "--data=" + directory.resolve("data")));
-      measure("standalone", 1, Endpoint.open("127.0.0.1:" + port), standalone);
+    Path directory = Runs.cleanUpAtExit(options.directory(), /* keep= */ false);
+    try (GeneratedCluster single = options.nodes(directory, 1)) {
+      single.startStandalone();
+      measure("standalone", 1, single.endpoint(), standalone, directory);
     }
-    cluster.start("--secure");
-    cluster.awaitBalanced();
-    measure("nodes", 3, cluster.endpoint(), nodes);
+    try (GeneratedCluster cluster = options.nodes(directory, 3)) {
+      cluster.start("--secure");
+      cluster.awaitBalanced();
+      measure("nodes", 3, cluster.endpoint(), nodes, directory);
+    }
   }
 
-  private void measure(String layout, int servers, Endpoint server, Samples samples)
+  private void measure(String layout, int servers, Endpoint server, Samples samples, Path data)
       throws IOException, InterruptedException {
     progress(layout + ": loading the keys");
     WriteLoad.fill(server);
@@ -207,6 +201,8 @@ public final class FiguresRun implements Callable<Integer> {
         throughput("Counts of 50 waiting callers", ReadLoad.COUNT),
         throughput("Ranks of 50 waiting callers", ReadLoad.RANK),
         throughput("Top 100 of 50 waiting callers", ReadLoad.TOP),
+        throughput("gRPC, top 100 per call", ReadLoad.GRPC_TOP),
+        throughput("REST, top 10 per request", RestTopLoad.REST_TOP),
         latency("Write latency of 1 waiting caller, p50", WriteLoad.ONE_CALLER, Sample::writeP50),
         latency("Write latency of 50 waiting callers, p99", WriteLoad.CALLERS, Sample::writeP99),
         latency("Top-100 latency during writes, p99", WriteLoad.READS, Sample::readP99));
@@ -234,11 +230,5 @@ public final class FiguresRun implements Callable<Integer> {
   private void progress(String line) {
     Duration time = elapsed.elapsed();
     System.err.printf(Locale.ROOT, "%2d:%02d %s%n", time.toMinutes(), time.toSecondsPart(), line);
-  }
-
-  private static void cleanUp(ServerProcesses server, GeneratedCluster cluster, Path directory) {
-    server.close();
-    cluster.close();
-    Runs.cleanUp(directory, /* keep= */ false);
   }
 }

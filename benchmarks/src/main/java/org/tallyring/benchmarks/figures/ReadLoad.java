@@ -1,10 +1,11 @@
 package org.tallyring.benchmarks.figures;
 
 import com.google.common.io.Closer;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
@@ -16,6 +17,8 @@ import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.proto.v1.TopKServiceGrpc;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.params.ZRangeParams;
 
@@ -25,22 +28,24 @@ import redis.clients.jedis.params.ZRangeParams;
 enum ReadLoad implements Load {
   COUNT,
   RANK,
-  TOP;
+  TOP,
+  /** Each thread has a stub and a connection of its own, so no result is shared. */
+  GRPC_TOP;
 
   private static final String METRIC = "clicks";
   private static final int TOP_K = 100;
   private static final ZipfKeys DISTRIBUTION = new ZipfKeys(KEYS, SKEW);
 
   @Override
-  public Sample onTallyring(Endpoint server, Duration length) {
-    try (TallyringClient client = server.client().build()) {
-      Callable<?> read = () -> read(client);
+  public Sample onTallyring(Endpoint server, Duration length) throws IOException {
+    try (TallyringClient client = server.client().build();
+        Closer closer = Closer.create()) {
+      List<Callable<?>> reads = new ArrayList<>();
+      for (int i = 0; i < WaitingThreads.COUNT; i++) {
+        reads.add(read(client, server, closer));
+      }
       double rate =
-          WaitingThreads.rateDuring(
-              count -> record(client, count),
-              Collections.nCopies(WaitingThreads.COUNT, read),
-              LEAD_IN,
-              length);
+          WaitingThreads.rateDuring(count -> record(client, count), reads, LEAD_IN, length);
       client.flush();
       return new Sample(
           rate, null, null, null, client.totals().failed() + client.totals().inDoubt());
@@ -49,11 +54,18 @@ enum ReadLoad implements Load {
     }
   }
 
-  private Object read(TallyringClient client) {
+  private Callable<?> read(TallyringClient client, Endpoint server, Closer closer) {
     return switch (this) {
-      case COUNT -> client.count(METRIC, anyKey());
-      case RANK -> client.query(Query.of(METRIC).rankOf(anyKey(), 0));
-      case TOP -> client.topK(METRIC, WindowSelection.allTime(), TOP_K);
+      case COUNT -> () -> client.count(METRIC, anyKey());
+      case RANK -> () -> client.query(Query.of(METRIC).rankOf(anyKey(), 0));
+      case TOP -> () -> client.topK(METRIC, WindowSelection.allTime(), TOP_K);
+      case GRPC_TOP -> {
+        ManagedChannel channel =
+            Grpc.newChannelBuilder(server.address(), server.credentials().forChannel()).build();
+        closer.register(channel::shutdownNow);
+        GetTopKRequest top = GetTopKRequest.newBuilder().setMetric(METRIC).setK(TOP_K).build();
+        yield () -> TopKServiceGrpc.newBlockingStub(channel).getTopK(top);
+      }
     };
   }
 
@@ -62,11 +74,11 @@ enum ReadLoad implements Load {
     return switch (this) {
       case COUNT -> redis.zscore(allTime, anyKey());
       case RANK -> redis.zrevrank(allTime, anyKey());
-      case TOP -> redis.zrangeWithScores(allTime, new ZRangeParams(0, TOP_K - 1).rev());
+      case TOP, GRPC_TOP -> redis.zrangeWithScores(allTime, new ZRangeParams(0, TOP_K - 1).rev());
     };
   }
 
-  private static void record(TallyringClient client, int count) {
+  static void record(TallyringClient client, int count) {
     for (int i = 0; i < count; i++) {
       client.record(METRIC, anyKey());
     }
@@ -99,7 +111,7 @@ enum ReadLoad implements Load {
     return new Sample(0, null, null, null, 1);
   }
 
-  private static String anyKey() {
+  static String anyKey() {
     return ZipfKeys.key(DISTRIBUTION.choose(ThreadLocalRandom.current()));
   }
 }

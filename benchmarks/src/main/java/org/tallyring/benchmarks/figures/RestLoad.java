@@ -16,7 +16,7 @@ import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** Posts events with {@code wrk}, one request at a time on each connection. */
+/** Sends requests with {@code wrk}, one request at a time on each connection. */
 record RestLoad(Endpoint server, int connections, int eventsPerRequest) {
 
   private static final int PREPARED_EVENTS = 200_000;
@@ -40,7 +40,12 @@ record RestLoad(Endpoint server, int connections, int eventsPerRequest) {
     Path script = Files.writeString(Files.createTempFile("tally-bench-", ".lua"), SCRIPT);
     Path bodies = Files.write(Files.createTempFile("tally-bench-", ".jsonl"), bodies(keys));
     try {
-      return parse(wrk(script, bodies, length));
+      return wrk(
+          length,
+          "--script=" + script,
+          server.url("/v1/namespaces/default/events"),
+          "--",
+          bodies.toString());
     } finally {
       Files.delete(script);
       Files.delete(bodies);
@@ -61,8 +66,7 @@ record RestLoad(Endpoint server, int connections, int eventsPerRequest) {
     return bodies;
   }
 
-  private String wrk(Path script, Path bodies, Duration length)
-      throws IOException, InterruptedException {
+  Sample wrk(Duration length, String... arguments) throws IOException, InterruptedException {
     List<String> command =
         Lists.newArrayList(
             "wrk",
@@ -70,12 +74,10 @@ record RestLoad(Endpoint server, int connections, int eventsPerRequest) {
             "--timeout=1m",
             "--connections=" + connections,
             "--duration=" + length.toSeconds(),
-            "--script=" + script,
             "--header=content-type: application/json");
     server.token().ifPresent(token -> command.add("--header=authorization: Bearer " + token));
-    Collections.addAll(
-        command, server.url("/v1/namespaces/default/events"), "--", bodies.toString());
-    return ServerProcesses.run(command);
+    Collections.addAll(command, arguments);
+    return parse(ServerProcesses.run(command));
   }
 
   /** Reads a report of {@code wrk}, whose rate includes rejected requests. */
@@ -87,7 +89,7 @@ record RestLoad(Endpoint server, int connections, int eventsPerRequest) {
     return new Sample(perSecond, null, null, null, (long) (rejected + socketErrors));
   }
 
-  private static double sum(String report, String regex) {
+  static double sum(String report, String regex) {
     return Pattern.compile(regex)
         .matcher(report)
         .results()

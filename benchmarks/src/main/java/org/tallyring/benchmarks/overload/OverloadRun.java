@@ -3,8 +3,6 @@ package org.tallyring.benchmarks.overload;
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,11 +17,11 @@ import org.tallyring.benchmarks.overload.StubCalls.Outcome;
 import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.process.GeneratedCluster;
-import org.tallyring.benchmarks.process.ServerProcesses;
+import org.tallyring.benchmarks.process.Runs;
+import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.load.process.ServerProcess;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Measures useful work against offered load. */
@@ -75,24 +73,7 @@ public final class OverloadRun implements Callable<Integer> {
   @Option(names = "--standalone", description = "Run a standalone instead of three nodes.")
   private boolean standalone;
 
-  @Option(
-      names = "--tally",
-      paramLabel = "FILE",
-      description = "The launcher of the build to measure.")
-  private Path tally = Path.of("deploy/bin/tally");
-
-  @Option(
-      names = "--port",
-      paramLabel = "P",
-      description = "The base port; ports up to P+402 are used.")
-  private int port = 17_600;
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
+  @Mixin private ServerOptions options = new ServerOptions();
 
   private boolean missedRate;
 
@@ -100,11 +81,7 @@ public final class OverloadRun implements Callable<Integer> {
 
   /** Runs the benchmark. */
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new OverloadRun())
-            .setCaseInsensitiveEnumValuesAllowed(true)
-            .setOverwrittenOptionsAllowed(true)
-            .execute(args));
+    Runs.execute(new OverloadRun(), args);
   }
 
   @Override
@@ -113,12 +90,10 @@ public final class OverloadRun implements Callable<Integer> {
       System.err.println("--standalone cannot be used with --secure or --pause");
       return 2;
     }
-    Path directory = ServerProcess.directory(null);
-    try (ServerProcesses server = new ServerProcesses(tally, directory);
-        GeneratedCluster cluster = GeneratedCluster.ofNodes(tally, directory, port)) {
+    Path directory = Runs.cleanUpAtExit(options.directory(), /* keep= */ false);
+    try (GeneratedCluster cluster = options.nodes(directory, 3)) {
       if (standalone) {
-        server.start(
-            "standalone", List.of("--port=" + port, "--data=" + directory.resolve("data")));
+        cluster.startStandalone();
       } else {
         cluster.start(secure ? new String[] {"--secure"} : new String[0]);
         cluster.awaitBalanced();
@@ -140,7 +115,6 @@ public final class OverloadRun implements Callable<Integer> {
       }
       cluster.requireAlive();
     }
-    MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
     return missedRate ? 1 : 0;
   }
 

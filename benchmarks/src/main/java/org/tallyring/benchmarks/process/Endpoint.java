@@ -18,11 +18,6 @@ import org.tallyring.proto.credential.ShownToken;
  */
 public record Endpoint(String address, Optional<Path> security) {
 
-  /** A server without TLS and tokens. */
-  public static Endpoint open(String address) {
-    return new Endpoint(address, Optional.empty());
-  }
-
   /** For connections without the client library. */
   public Credentials credentials() {
     return security

@@ -112,12 +112,7 @@ public final class GeneratedCluster implements AutoCloseable {
     this.tally = tally;
     this.port = port;
     this.configs = configs;
-    servers = new ServerProcesses(tally, logs);
-  }
-
-  /** Describes three nodes on 127.0.0.1 to 127.0.0.3, without starting them. */
-  public static GeneratedCluster ofNodes(Path tally, Path directory, int port) {
-    return ofNodes(tally, directory, port, DEFAULT_SERVERS);
+    servers = new ServerProcesses(logs);
   }
 
   /** Describes this many nodes, from 127.0.0.1 on, without starting them. */

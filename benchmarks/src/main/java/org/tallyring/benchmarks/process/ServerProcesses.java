@@ -8,36 +8,20 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
-/** Starts servers with the launcher, each with its own log file, and kills them on close. */
+/** Starts servers, each with its own log file, and kills them on close. */
 public final class ServerProcesses implements AutoCloseable {
 
   private static final Duration START_LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
 
-  private final Path tally;
   private final Path directory;
   private final List<Process> processes = new CopyOnWriteArrayList<>();
   private final List<Path> logs = new CopyOnWriteArrayList<>();
 
-  /**
-   * Starts nothing yet.
-   *
-   * @param tally the launcher
-   * @param directory receives the log files
-   */
-  public ServerProcesses(Path tally, Path directory) {
-    this.tally = tally;
+  /** Starts nothing yet. The directory receives the log files. */
+  ServerProcesses(Path directory) {
     this.directory = directory;
-  }
-
-  /** Starts a server, and waits until it reports that it is ready. */
-  public Process start(String role, List<String> options) throws IOException, InterruptedException {
-    Process process =
-        launch(role, Stream.concat(Stream.of(tally.toString(), role), options.stream()).toList());
-    awaitReady(process);
-    return process;
   }
 
   /** Starts a command without waiting for it. The name is the prefix of its log file. */

@@ -19,8 +19,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.DoubleSupplier;
@@ -29,7 +27,6 @@ import java.util.stream.Stream;
 import org.tallyring.benchmarks.process.Endpoint;
 import org.tallyring.benchmarks.process.FixedRate;
 import org.tallyring.benchmarks.rankings.Callers.Caller;
-import org.tallyring.client.Query;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -74,16 +71,12 @@ final class CostLoads implements AutoCloseable {
             .toList();
     client.namespaces().create(SHOP, List.of(CLICKS));
     client.namespaces().addLabel(SHOP, CLICKS, Events.COUNTRY);
-    events.load(client, CLICKS);
+    events.load(client);
   }
 
-  /** Returns the figure of a row, in the unit of its title, or in calls per second. */
+  /** Returns the figure of a row, in the unit of its title. */
   double measure(CostRow row) {
     return switch (row) {
-      case CLIENT_COUNT -> ofClient(row, () -> client.count(CLICKS, events.anyKey()));
-      case CLIENT_RANK -> ofClient(row, () -> rank(Query.of(CLICKS)));
-      case CLIENT_BOARDS ->
-          ofClient(row, () -> rank(Query.of(CLICKS).whereIn(Events.COUNTRY, anyCountry())));
       case COUNT -> ofStubs(row, CounterServiceGrpc.getGetCountsMethod(), this::countRequest);
       case RANK -> ofStubs(row, QueryServiceGrpc.getQueryMethod(), this::rankRequest);
       case RECORD -> ofStubs(row, CounterServiceGrpc.getRecordMethod(), this::recordRequest);
@@ -94,14 +87,6 @@ final class CostLoads implements AutoCloseable {
         yield sample(row, this::pause).cores();
       }
     };
-  }
-
-  private Object rank(Query ranking) {
-    return client.query(ranking.rankOf(events.anyKey(), 0));
-  }
-
-  private static String anyCountry() {
-    return Events.COUNTRIES.get(ThreadLocalRandom.current().nextInt(Events.COUNTRIES.size()));
   }
 
   private ByteString anyKey() {
@@ -129,12 +114,6 @@ final class CostLoads implements AutoCloseable {
     RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(SHOP);
     request.addIncrementsBuilder().setMetric(CLICKS).setKey(anyKey()).setDelta(1);
     return request.build();
-  }
-
-  private double ofClient(CostRow row, Callable<?> call) {
-    List<Callable<?>> calls = Collections.nCopies(WaitingThreads.COUNT, call);
-    return whileWriting(
-        SteadyWrites.RATE, () -> whenWarm(row, () -> WaitingThreads.rate(calls, length)).rate());
   }
 
   private <Q> double ofStubs(CostRow row, MethodDescriptor<Q, ?> method, Supplier<Q> requests) {
@@ -212,7 +191,7 @@ final class CostLoads implements AutoCloseable {
   private double whileWriting(int rate, DoubleSupplier measurement) {
     double[] figure = new double[1];
     SteadyWrites.during(
-        count -> events.send(client, CLICKS, count * rate / SteadyWrites.RATE),
+        count -> events.send(client, count * rate / SteadyWrites.RATE),
         () -> figure[0] = measurement.getAsDouble());
     client.flush();
     if (client.totals().failed() + client.totals().inDoubt() > 0) {

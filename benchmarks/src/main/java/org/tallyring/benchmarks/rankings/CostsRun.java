@@ -10,23 +10,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.benchmarks.process.ServerOptions;
-import org.tallyring.benchmarks.process.ServerProcesses;
-import org.tallyring.benchmarks.redis.RedisServer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Compares what calls cost on three and five nodes with a standalone, and reads with Redis. */
+/** Compares what calls cost on three and five nodes with a standalone. */
 @Command(
     name = "benchmarks/run costs",
     showDefaultValues = true,
     description = {
-      "Prints the server CPU per call, and the read throughput of one Java client beside Redis.",
+      "Prints the server CPU per call.",
       "Exits with 1 if a call failed, or a fixed rate was missed."
     })
 public final class CostsRun implements Callable<Integer> {
@@ -59,16 +56,10 @@ public final class CostsRun implements Callable<Integer> {
   @Option(names = "--warm-up", description = "The longest warm-up of a row, in seconds.")
   private int warmUp = 70;
 
-  @Option(names = "--redis-server", description = "The Redis program.")
-  private String redisServer = "redis-server";
-
   @Mixin private ServerOptions options = new ServerOptions();
 
   private final Events events = new Events(KEYS);
   private final Table<CostRow, Servers, Double> figures = HashBasedTable.create();
-
-  /** Redis runs right after each row, because the speed of a shared machine drifts. */
-  private final Table<CostRow, Servers, Double> redisRates = HashBasedTable.create();
 
   private CostsRun() {}
 
@@ -83,16 +74,11 @@ public final class CostsRun implements Callable<Integer> {
       System.err.println("--seconds must be at least 1, and --warm-up at least 0");
       return 2;
     }
-    if (rows.stream().anyMatch(row -> row.redisCommand != null)) {
-      // Fails before the first measurement if Redis is missing.
-      System.err.print(ServerProcesses.run(List.of(redisServer, "--version")));
-    }
     for (Servers servers : columns) {
       System.err.println(servers.title);
       measure(servers);
     }
-    print("Server CPU (times the first column)", false, this::cpuCell);
-    print("One Java client (Redis; ratio)", true, this::rateCell);
+    print();
     return 0;
   }
 
@@ -115,13 +101,6 @@ public final class CostsRun implements Callable<Integer> {
               Duration.ofSeconds(warmUp))) {
         for (CostRow row : rows) {
           figures.put(row, servers, loads.measure(row));
-          if (row.redisCommand != null) {
-            try (RedisServer redis =
-                RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, 0, 0, directory)) {
-              redisRates.put(
-                  row, servers, RedisRows.waitingRate(row.redisCommand, redis, events, length));
-            }
-          }
         }
       }
     }
@@ -129,21 +108,18 @@ public final class CostsRun implements Callable<Integer> {
     Runs.cleanUp(directory, /* keep= */ false);
   }
 
-  private void print(String title, boolean ofClient, BiFunction<CostRow, Servers, String> cells) {
+  private void print() {
     System.out.printf(
-        "%n| %s | %s |%n|---|%s%n",
-        title,
+        "%n| Server CPU (times the first column) | %s |%n|---|%s%n",
         columns.stream().map(servers -> servers.title).collect(Collectors.joining(" | ")),
         "--:|".repeat(columns.size()));
     for (CostRow row : rows) {
-      if ((row.redisCommand != null) == ofClient) {
-        System.out.printf(
-            "| %s | %s |%n",
-            row.title,
-            columns.stream()
-                .map(servers -> cells.apply(row, servers))
-                .collect(Collectors.joining(" | ")));
-      }
+      System.out.printf(
+          "| %s | %s |%n",
+          row.title,
+          columns.stream()
+              .map(servers -> cpuCell(row, servers))
+              .collect(Collectors.joining(" | ")));
     }
   }
 
@@ -152,11 +128,5 @@ public final class CostsRun implements Callable<Integer> {
     double first = Objects.requireNonNull(figures.get(row, columns.get(0)));
     return String.format(
         Locale.ROOT, figure < 10 ? "%.3f (%.1f)" : "%,.0f (%.1f)", figure, figure / first);
-  }
-
-  private String rateCell(CostRow row, Servers servers) {
-    double rate = Objects.requireNonNull(figures.get(row, servers));
-    double redis = Objects.requireNonNull(redisRates.get(row, servers));
-    return String.format(Locale.ROOT, "%,.0f/s (%,.0f/s; %.2f)", rate, redis, rate / redis);
   }
 }

@@ -15,7 +15,6 @@ import org.tallyring.load.keys.ZipfKeys;
 final class Events {
 
   static final String CLICKS = "clicks";
-  static final String SCORES = "scores";
   static final String COUNTRY = "country";
   static final List<String> COUNTRIES = IntStream.range(0, 20).mapToObj(i -> "c" + i).toList();
   static final int HOURS = 30 * 24;
@@ -24,9 +23,6 @@ final class Events {
 
   /** A prime, so that its multiples visit every key once, in a scattered order. */
   private static final long STRIDE = 1_000_000_007;
-
-  /** Low enough for many ties. */
-  private static final int MAX_SCORE = 10_000;
 
   private final int keys;
   private final int[] keyOfEvent;
@@ -43,13 +39,13 @@ final class Events {
         i -> i % PER_KEY == 0 ? (int) (i / PER_KEY * STRIDE % keys) : zipf.choose(draws));
   }
 
-  /** Sends the history of a metric in time order. The leaderboard gets one score per key. */
-  void load(TallyringClient client, String metric) {
+  /** Sends the history in time order. */
+  void load(TallyringClient client) {
     long span = Duration.ofHours(HOURS).toMillis();
     long start = System.currentTimeMillis() - span;
-    for (int i = 0; i < keyOfEvent.length; i += metric.equals(SCORES) ? PER_KEY : 1) {
+    for (int i = 0; i < keyOfEvent.length; i++) {
       client.record(
-          event(metric, ZipfKeys.key(keyOfEvent[i]))
+          event(ZipfKeys.key(keyOfEvent[i]))
               .eventTimeMillis(start + span * i / keyOfEvent.length)
               .build());
     }
@@ -71,9 +67,9 @@ final class Events {
   }
 
   /** Sends live events, without waiting for their acknowledgement. */
-  void send(TallyringClient client, String metric, int count) {
+  void send(TallyringClient client, int count) {
     for (int i = 0; i < count; i++) {
-      client.record(event(metric, nextKey()).build());
+      client.record(event(nextKey()).build());
     }
   }
 
@@ -82,10 +78,8 @@ final class Events {
     return ZipfKeys.key(ThreadLocalRandom.current().nextInt(keys));
   }
 
-  private Increment.Builder event(String metric, String key) {
-    Increment.Builder event = Increment.builder(metric, key);
-    return metric.equals(SCORES)
-        ? event.value(1 + random.nextInt(MAX_SCORE))
-        : event.label(COUNTRY, COUNTRIES.get(random.nextInt(COUNTRIES.size())));
+  private Increment.Builder event(String key) {
+    return Increment.builder(CLICKS, key)
+        .label(COUNTRY, COUNTRIES.get(random.nextInt(COUNTRIES.size())));
   }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "benchmarks/run rankings",
     description = {
-      "Measures ranks and sliding rankings during 1,000 writes/s, compared with Redis.",
+      "Measures sliding rankings during 1,000 writes/s, compared with Redis.",
       "If a query or a write fails, keeps the data and the logs, and exits with 1."
     })
 public final class RankingsRun implements Callable<Integer> {
@@ -29,9 +29,9 @@ public final class RankingsRun implements Callable<Integer> {
 
   /** The peak is last, because it changes the data, and waits for the other rankings to expire. */
   private static final String DEFAULT_ROWS =
-      "ranks,tenant,1h,24h,30d,country,offset,trending,panels,ranks-max,redis-ranks,redis-24h,peak";
+      "tenant,1h,24h,30d,country,offset,trending,panels,redis-24h,peak";
 
-  private static final String OTHER_ROWS = "ranks-30d,redis-30d";
+  private static final String OTHER_ROWS = "redis-30d";
 
   @Option(names = "--keys", description = "The number of keys. Default: ${DEFAULT-VALUE}.")
   private int keys = 200_000;
@@ -56,7 +56,7 @@ public final class RankingsRun implements Callable<Integer> {
 
   @Option(
       names = "--warm-up",
-      description = "Seconds of warm-up for ranks and writes. Default: ${DEFAULT-VALUE}.")
+      description = "Seconds of warm-up for writes. Default: ${DEFAULT-VALUE}.")
   private int warmUp = 5;
 
   @Option(names = "--redis-server", description = "The Redis program. Default: ${DEFAULT-VALUE}.")
@@ -114,6 +114,7 @@ public final class RankingsRun implements Callable<Integer> {
             events,
             table,
             Duration.ofSeconds(warmUp))) {
+      tallyring.load();
       for (String row : rows) {
         if (isRedis(row)) {
           try (RedisServer redis =

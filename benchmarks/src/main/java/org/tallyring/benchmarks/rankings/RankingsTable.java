@@ -51,20 +51,18 @@ final class RankingsTable {
       String name,
       Supplier<ServerCpu> cpu,
       List<Caller> callers,
-      Duration pause,
-      Duration warmUp,
       int warmUpCalls,
       List<Caller> tenant) {
     // Each row has its own baseline, because writes get cheaper while the JVM warms up.
     ServerCpu idle = cpu.get();
-    Uninterruptibles.sleepUninterruptibly(length.dividedBy(pause.isZero() ? 5 : 2));
+    Uninterruptibles.sleepUninterruptibly(length.dividedBy(2));
     double baseline = cpu.get().coresSince(idle);
-    Callers warmTenant = new Callers(tenant, Callers.REFRESH_PAUSE, warmUp, warmUpCalls);
-    Callers warm = new Callers(callers, pause, warmUp, warmUpCalls).await();
+    Callers warmTenant = new Callers(tenant, Callers.REFRESH_PAUSE, Duration.ZERO, warmUpCalls);
+    Callers warm = new Callers(callers, Callers.REFRESH_PAUSE, Duration.ZERO, warmUpCalls).await();
     warmTenant.await();
     ServerCpu start = cpu.get();
     Callers measuredTenant = new Callers(tenant, Callers.REFRESH_PAUSE, length, 1);
-    Callers measured = new Callers(callers, pause, length, 1).await();
+    Callers measured = new Callers(callers, Callers.REFRESH_PAUSE, length, 1).await();
     ServerCpu end = cpu.get();
     double cores = end.coresSince(start);
     add(

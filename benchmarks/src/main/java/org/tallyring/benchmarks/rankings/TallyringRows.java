@@ -1,22 +1,18 @@
 package org.tallyring.benchmarks.rankings;
 
 import static org.tallyring.benchmarks.rankings.Events.CLICKS;
-import static org.tallyring.benchmarks.rankings.Events.SCORES;
 
 import com.google.common.util.concurrent.AsyncCallable;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.benchmarks.rankings.Callers.Caller;
-import org.tallyring.client.MetricOptions;
 import org.tallyring.client.Query;
 import org.tallyring.client.RecordTotals;
 import org.tallyring.client.TallyringClient;
@@ -28,8 +24,6 @@ import org.tallyring.proto.v1.QueryServiceGrpc;
 
 /** Loads a Tallyring server, and measures its rows. Not thread-safe. */
 final class TallyringRows implements AutoCloseable {
-
-  static final int RANK_CALLERS = 20;
 
   private static final String SHOP = "shop";
   private static final String TENANT = "tenant";
@@ -51,7 +45,6 @@ final class TallyringRows implements AutoCloseable {
   private final List<ManagedChannel> channels;
   private int nextChannel;
 
-  private final Set<String> loaded = new HashSet<>();
   private long viewsExpireAt = System.nanoTime();
   private int bursts;
 
@@ -70,39 +63,35 @@ final class TallyringRows implements AutoCloseable {
     channels =
         Stream.generate(
                 () -> loop.connect(NettyChannelBuilder.forTarget(address).usePlaintext()).build())
-            .limit(RANK_CALLERS + 1)
+            .limit(Events.COUNTRIES.size() + 1)
             .toList();
     shop.namespaces().create(SHOP, List.of(CLICKS));
     shop.namespaces().addLabel(SHOP, CLICKS, Events.COUNTRY);
-    shop.namespaces().createMetric(SHOP, SCORES, MetricOptions.defaults().max());
     tenant.namespaces().create(TENANT, List.of(CLICKS));
     IntStream.range(0, TENANT_KEYS).forEach(key -> tenant.record(CLICKS, ZipfKeys.key(key)));
   }
 
+  void load() {
+    measureWrites("loading", () -> events.load(shop));
+    // Snapshots and compaction follow the load, and would raise the first baseline.
+    whileWriting(() -> Uninterruptibles.sleepUninterruptibly(warmUp));
+  }
+
   void measure(String row) {
-    String metric = row.equals("ranks-max") ? SCORES : CLICKS;
-    if (loaded.add(metric)) {
-      measureWrites("loading " + metric, () -> events.load(shop, metric));
-      // Snapshots and compaction follow the load, and would raise the first baseline.
-      whileWriting(metric, () -> Uninterruptibles.sleepUninterruptibly(warmUp));
-    }
     if (row.equals("peak")) {
       measurePeak();
     } else {
-      whileWriting(metric, () -> measureReads(row));
+      whileWriting(() -> measureReads(row));
     }
     requireAcknowledged();
-    if (metric.equals(CLICKS) && !row.equals(TENANT)) {
+    if (!row.equals(TENANT)) {
       viewsExpireAt = System.nanoTime() + VIEW_EXPIRY.toNanos();
     }
   }
 
   private void measureReads(String row) {
-    List<Caller> small = List.of(caller(TENANT, () -> ranking("24h")));
+    List<Caller> small = List.of(caller(TENANT, ranking("24h")));
     switch (row) {
-      case "ranks" -> measureRanks(row, Query.of(CLICKS), small);
-      case "ranks-30d" -> measureRanks(row, last(Events.HOURS), List.of());
-      case "ranks-max" -> measureRanks(row, Query.of(SCORES).firstTies(), List.of());
       case "panels" ->
           measurePolls(row, pollers(Events.COUNTRIES.stream().map(TallyringRows::panel)), small);
       case TENANT -> measurePolls(row, small, List.of());
@@ -130,16 +119,8 @@ final class TallyringRows implements AutoCloseable {
     return last(7 * 24).rankKeys().whereIn(Events.COUNTRY, country);
   }
 
-  private void measureRanks(String row, Query ranking, List<Caller> small) {
-    List<Caller> callers =
-        Stream.generate(() -> caller(SHOP, () -> ranking.rankOf(events.anyKey(), 0)))
-            .limit(RANK_CALLERS)
-            .toList();
-    table.measure(row, cpu, callers, Duration.ZERO, warmUp, 1, small);
-  }
-
   private void measurePolls(String row, List<Caller> callers, List<Caller> small) {
-    table.measure(row, cpu, callers, Callers.REFRESH_PAUSE, Duration.ZERO, WARM_UP_CALLS, small);
+    table.measure(row, cpu, callers, WARM_UP_CALLS, small);
   }
 
   private void measurePeak() {
@@ -150,7 +131,7 @@ final class TallyringRows implements AutoCloseable {
     List<Caller> five =
         pollers(Stream.of("1h", "24h", "30d", "country", "offset").map(TallyringRows::ranking));
     Callers warm = new Callers(five, Callers.REFRESH_PAUSE, Duration.ZERO, WARM_UP_CALLS);
-    whileWriting(CLICKS, warm::await);
+    whileWriting(warm::await);
     Callers measured = new Callers(five, Callers.REFRESH_PAUSE, table.length, 1);
     measureWrites("peak, 5 rankings", () -> writeAtPeak(table.length));
     table.add("5 rankings during peak", warm, measured.await());
@@ -159,7 +140,7 @@ final class TallyringRows implements AutoCloseable {
   private void writeAtPeak(Duration length) {
     long endAt = System.nanoTime() + length.toNanos();
     while (System.nanoTime() - endAt < 0) {
-      events.send(shop, CLICKS, 1_000);
+      events.send(shop, 1_000);
     }
     shop.flush();
   }
@@ -172,10 +153,10 @@ final class TallyringRows implements AutoCloseable {
     requireAcknowledged();
   }
 
-  private void whileWriting(String metric, Runnable measurement) {
+  private void whileWriting(Runnable measurement) {
     SteadyWrites.during(
         count -> {
-          events.send(shop, metric, count);
+          events.send(shop, count);
           // The tenant's ranking must change between its polls too.
           if (bursts++ % 10 == 0) {
             tenant.record(CLICKS, ZipfKeys.key(bursts / 10 % TENANT_KEYS));
@@ -194,21 +175,21 @@ final class TallyringRows implements AutoCloseable {
   }
 
   private List<Caller> pollers(Stream<Query> rankings) {
-    return rankings.map(ranking -> caller(SHOP, () -> ranking)).toList();
+    return rankings.map(ranking -> caller(SHOP, ranking)).toList();
   }
 
   /**
    * Each caller has its own connection, as with Redis. The client library would hide failures by
    * retries.
    */
-  private Caller caller(String namespace, Supplier<Query> query) {
+  private Caller caller(String namespace, Query query) {
     var queries = QueryServiceGrpc.newFutureStub(channels.get(nextChannel++ % channels.size()));
     AsyncCallable<QueryResponse> call =
         () ->
             queries
                 .withDeadlineAfter(30, TimeUnit.SECONDS)
                 .query(
-                    query.get().toProto().toBuilder()
+                    query.toProto().toBuilder()
                         .setNamespace(namespace)
                         .setRequireComplete(true)
                         .build());

@@ -13,7 +13,7 @@ public final class WaitingThreads {
   private WaitingThreads() {}
 
   /** Repeats each call on its own thread, and returns the calls per second. Fails if one does. */
-  static double rate(List<Callable<?>> calls, Duration length) {
+  private static double rate(List<Callable<?>> calls, Duration length) {
     long startedAt = System.nanoTime();
     List<FutureTask<Long>> threads =
         calls.stream().map(call -> start(call, startedAt + length.toNanos())).toList();

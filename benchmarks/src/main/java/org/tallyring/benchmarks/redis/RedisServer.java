@@ -3,17 +3,20 @@ package org.tallyring.benchmarks.redis;
 import static com.google.common.collect.ImmutableMultiset.toImmutableMultiset;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.load.process.ServerProcess;
@@ -37,11 +40,13 @@ public final class RedisServer implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
   private static final int MEMBERS_PER_CALL = 1_000;
 
+  private final String program;
   private final ServerProcess process;
   private final int port;
   private final List<RedisServer> replicas = new ArrayList<>();
 
-  private RedisServer(ServerProcess process, int port) {
+  private RedisServer(String program, ServerProcess process, int port) {
+    this.program = program;
     this.process = process;
     this.port = port;
   }
@@ -79,6 +84,7 @@ public final class RedisServer implements AutoCloseable {
             "0");
     RedisServer server =
         new RedisServer(
+            program,
             ServerProcess.start(command, directory, "Ready to accept connections", START_TIMEOUT),
             port);
     try (Jedis connection = server.connect()) {
@@ -140,6 +146,16 @@ public final class RedisServer implements AutoCloseable {
     // A union of large sets, or the wait for a replica, outlasts the default of 2 s.
     connection.setSoTimeout(0);
     return new Jedis(connection);
+  }
+
+  /**
+   * Runs {@code redis-benchmark}, which is next to the server's program, and returns its report.
+   */
+  public String benchmark(String... arguments) throws IOException, InterruptedException {
+    String sibling = Path.of(program).resolveSibling("redis-benchmark").toString();
+    List<String> command = Lists.newArrayList(sibling, "-q", "-p", Integer.toString(port));
+    Collections.addAll(command, arguments);
+    return ServerProcesses.run(command);
   }
 
   boolean isReplicated() {

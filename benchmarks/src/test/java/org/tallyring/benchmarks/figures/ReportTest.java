@@ -3,6 +3,7 @@ package org.tallyring.benchmarks.figures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.tallyring.benchmarks.figures.Figure.Comparison;
 import org.tallyring.benchmarks.process.Endpoint;
@@ -59,7 +60,7 @@ final class ReportTest {
           Non-2xx or 3xx responses: 100
         Requests/sec:    100.00
         """;
-    assertThat(new RestLoad(Endpoint.open("127.0.0.1:7070"), 50, 10).parse(wrk))
+    assertThat(new RestLoad(new Endpoint("127.0.0.1:7070", Optional.empty()), 50, 10).parse(wrk))
         .isEqualTo(new Sample(750, null, null, null, 103));
   }
 }

@@ -17,16 +17,13 @@ import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
-import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
-import org.tallyring.proto.v1.ShardMember;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /**
  * Sends one {@code Record} call per increment, as a client in another language would: without
- * routing by key and without a request id. The channels are assigned to the shards round-robin.
+ * routing by key and without a request id.
  */
 final class UnaryProducer implements Target {
 
@@ -51,41 +48,18 @@ final class UnaryProducer implements Target {
     }
   }
 
-  /** Discovers the shards through the server and opens the channels to them. */
+  /** Opens the channels to the server. */
   static UnaryProducer open(
       Destination destination, int keys, Outcomes outcomes, Supplier<ServerFigures> usage) {
     Credentials credentials = destination.visitor().credentials();
-    List<String> shards = shards(destination.server(), credentials);
     UnaryProducer producer = new UnaryProducer(destination, keys, outcomes, usage);
     for (int i = 0; i < destination.connections(); i++) {
       // A cache has only one connection per address.
       ChannelCache cache = cache(credentials);
-      String shard = shards.get(i % shards.size());
       producer.caches.add(cache);
-      producer.channels.add(new ReopeningChannel(() -> cache.channel(shard)));
+      producer.channels.add(new ReopeningChannel(() -> cache.channel(destination.server())));
     }
     return producer;
-  }
-
-  private static List<String> shards(String server, Credentials credentials) {
-    ChannelCache cache = cache(credentials);
-    try {
-      List<String> shards =
-          TopologyServiceGrpc.newBlockingStub(cache.channel(server))
-              .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-              .getTopology(GetTopologyRequest.getDefaultInstance())
-              .getTopology()
-              .getShardsList()
-              .stream()
-              .map(ShardMember::getAddress)
-              .toList();
-      if (shards.isEmpty()) {
-        throw new IllegalStateException("shards: none (expected: a cluster that serves)");
-      }
-      return shards;
-    } finally {
-      cache.close();
-    }
   }
 
   private static ChannelCache cache(Credentials credentials) {

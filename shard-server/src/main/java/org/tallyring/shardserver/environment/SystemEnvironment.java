@@ -17,7 +17,8 @@ import org.tallyring.shardserver.memory.StateMemory;
  *
  * @param admission watches the queues of the loops
  */
-public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionControl admission) implements Environment {
+public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionControl admission)
+    implements Environment {
 
   private static final ScheduledThreadPoolExecutor TIMER =
       LoggingScheduler.daemon("shard-timeouts");

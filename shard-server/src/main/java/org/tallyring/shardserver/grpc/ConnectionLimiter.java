@@ -14,7 +14,6 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.tallyring.access.overload.AdmissionControl;
 
 /**
  * Limits a gRPC server's open connections by closing excess ones on accept. gRPC alone would accept

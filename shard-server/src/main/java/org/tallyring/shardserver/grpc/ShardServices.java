@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.grpc;
 
-import org.tallyring.access.overload.AdmissionControl;
 import io.grpc.BindableService;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptors;
@@ -21,6 +20,7 @@ import org.tallyring.access.CallLimitInterceptor;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.UnsafeRetryInterceptor;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.access.overload.AdmissionInterceptor;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.DirectMethods;

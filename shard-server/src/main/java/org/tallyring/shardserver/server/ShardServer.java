@@ -119,11 +119,7 @@ public final class ShardServer implements AutoCloseable {
             threads.others(),
             settings.security(),
             calls,
-            new Entrance(
-                admission,
-                registry,
-                settings.shardId(),
-                routing::findNamespace));
+            new Entrance(admission, registry, settings.shardId(), routing::findNamespace));
     var address = new InetSocketAddress(settings.listen(), settings.port());
     this.endpoint =
         new ShardEndpoint(
@@ -292,10 +288,7 @@ public final class ShardServer implements AutoCloseable {
                     .setHeapBytes(memory.usedBytes())
                     .setHeapLimitBytes(memory.limitBytes()));
     memory.problem().map(Problem.HEAP_SHORT::of).ifPresent(status::addProblems);
-    admission
-        .problem()
-        .map(Problem.OVERLOADED::of)
-        .ifPresent(status::addProblems);
+    admission.problem().map(Problem.OVERLOADED::of).ifPresent(status::addProblems);
     shard.diskProblem().map(Problem.DISK_SLOW::of).ifPresent(status::addProblems);
     shard
         .context()

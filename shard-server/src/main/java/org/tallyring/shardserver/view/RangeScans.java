@@ -34,7 +34,12 @@ public final class RangeScans implements AutoCloseable {
   final ScanScheduler scheduler;
   private final ThreadPoolExecutor pool;
 
-  public RangeScans(String shardId, RangeTable table, ShardRanges ranges, InstantSource clock, Runnable onBacklog) {
+  public RangeScans(
+      String shardId,
+      RangeTable table,
+      ShardRanges ranges,
+      InstantSource clock,
+      Runnable onBacklog) {
     this.table = table;
     this.ranges = ranges;
     this.clock = clock;

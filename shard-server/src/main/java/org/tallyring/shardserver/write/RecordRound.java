@@ -15,7 +15,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.recording.Marks;
@@ -64,7 +63,12 @@ final class RecordRound {
   /** The parts that some attempt has counted. Written on the ranges' threads. */
   private final Set<Part> counted = ConcurrentHashMap.newKeySet();
 
-  RecordRound(BatchRouter router, ScheduledExecutorService scheduler, Runnable onBusyOwner, RecordCall call, int round) {
+  RecordRound(
+      BatchRouter router,
+      ScheduledExecutorService scheduler,
+      Runnable onBusyOwner,
+      RecordCall call,
+      int round) {
     this.onBusyOwner = onBusyOwner;
     this.router = router;
     this.scheduler = scheduler;

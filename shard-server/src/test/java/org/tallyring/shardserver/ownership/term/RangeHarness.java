@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.ownership.term;
 
-import org.tallyring.access.overload.AdmissionControl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -17,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -150,7 +150,8 @@ public final class RangeHarness {
   /** The range on a shard of its own, which does all its work on one executor. */
   public static RangeHandle newRange(
       String shardId, long snapshotBytes, InstantSource clock, Executor loop, ReadLeases leases) {
-    Environment environment = new SystemEnvironment(ShardClock.trusting(clock), newMemory(), new AdmissionControl());
+    Environment environment =
+        new SystemEnvironment(ShardClock.trusting(clock), newMemory(), new AdmissionControl());
     return new RangeHandle(
         RANGE,
         new ShardContext(
