@@ -50,11 +50,14 @@ final class CallQueue {
 
   static final long NO_TIMEOUT = Long.MAX_VALUE;
 
-  /** A flow of calls without a deadline is shed once it has both grown and waited for this long. */
-  private static final int MAX_GROWTH = 1_000;
+  /** A growing flow of calls without a deadline is shed once one has waited for this long. */
+  private static final int LONG_WAIT = 1_000;
 
   /** A flow grows while it gains 5% within this time. */
   private static final int GROWTH_STEP = 200;
+
+  /** A burst counts as growth for one step, so this must be longer. */
+  private static final int MIN_GROWTH = 300;
 
   /** The calls of a pause arrive together, so growth is ignored for as long again, up to this. */
   private static final int MAX_CATCH_UP = 3_000;
@@ -157,7 +160,7 @@ final class CallQueue {
   /** Advances the time. A long silence may be a pause of the process, which ages no call. */
   void advance(long elapsed) {
     now += Math.min(elapsed, 4 * TICK);
-    caughtUpAt = elapsed > MAX_GROWTH ? now + Math.min(elapsed, MAX_CATCH_UP) : caughtUpAt;
+    caughtUpAt = elapsed > LONG_WAIT ? now + Math.min(elapsed, MAX_CATCH_UP) : caughtUpAt;
   }
 
   /** Starts, queues or rejects a call. */
@@ -191,7 +194,7 @@ final class CallQueue {
     long age = now - call.arrivedAt;
     boolean timedOut = left && age >= MIN_TIMEOUT;
     flow.leavingShare += ((timedOut ? 1 : 0) - flow.leavingShare) / 64;
-    flow.waitsLong |= age >= MAX_GROWTH;
+    flow.waitsLong |= age >= LONG_WAIT;
     if (timedOut && flow.leavingShare > MIN_LEAVING_SHARE && !flow.waitsLong) {
       flow.timeout = age;
     } else if (!shed.contains(flow) || flow.waitsLong) {
@@ -233,7 +236,7 @@ final class CallQueue {
     int maxWait =
         shed.stream().anyMatch(flow -> flow.key.patient()) ? MAX_WAIT_WHILE_SHEDDING : MAX_WAIT;
     for (Flow flow : List.copyOf(turns)) {
-      shedIfGrowing(flow, unread);
+      shedIfGrowing(flow, unread, taskDelay);
       while (!flow.waiting.isEmpty() && isLate(flow.waiting.first(), maxWait)) {
         Call late = flow.waiting.first();
         rejectOldest(flow);
@@ -281,7 +284,7 @@ final class CallQueue {
     return Math.max(1, limit.value() / 8 / shed.size() / flow.key.kind().weight);
   }
 
-  private void shedIfGrowing(Flow flow, int unread) {
+  private void shedIfGrowing(Flow flow, int unread, long taskDelay) {
     int size = flow.running + (flow.waiting.size() + unread) * flow.key.kind().weight;
     if (now - flow.peakAt > GROWTH_STEP || now < caughtUpAt) {
       flow.growsSince = now;
@@ -291,8 +294,9 @@ final class CallQueue {
     flow.peak = size;
     flow.peakAt = now;
     Call oldest = flow.waiting.first();
-    if (oldest.timeout == NO_TIMEOUT
-        && now - Math.max(oldest.arrivedAt, flow.growsSince) >= MAX_GROWTH) {
+    // A call also waits for its event loop, before it arrives here and after it leaves.
+    long waited = now - oldest.arrivedAt + Math.min(taskDelay, LONG_WAIT / 2);
+    if (oldest.timeout == NO_TIMEOUT && waited >= LONG_WAIT && now - flow.growsSince >= MIN_GROWTH) {
       shed(flow);
     }
   }

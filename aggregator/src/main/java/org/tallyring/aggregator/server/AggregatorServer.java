@@ -133,7 +133,10 @@ public final class AggregatorServer implements AutoCloseable {
             .idleTimeout(IDLE_TIMEOUT)
             // One read per turn of the event loop. By default a turn reads up to 1 MiB, or 10,000
             // calls, which all stay on the heap until its end, and delay the admitted ones.
-            .childChannelOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
+            // The first read takes a whole request, because a turn is long during a surge.
+            .childChannelOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new AdaptiveRecvByteBufAllocator(4 << 10, 16 << 10, 64 << 10))
             .disableServerHeader()
             // Armeria would log rejections with stack traces. The error handlers log the bugs.
             .unloggedExceptionsReportInterval(Duration.ZERO)
