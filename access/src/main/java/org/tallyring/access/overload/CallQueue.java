@@ -177,7 +177,7 @@ final class CallQueue {
       call.reserved = true;
       reservedCalls++;
       start(flow, call);
-    } else if (shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow)) {
+    } else if (isFull(flow)) {
       flow.rejectedAt = now;
     } else {
       call.state = State.WAITING;
@@ -186,6 +186,20 @@ final class CallQueue {
       turns.add(flow);
     }
     return call.state;
+  }
+
+  /** Rejects a patient call if {@link #add} would, and returns whether so. */
+  boolean tryReject(String namespace, CallClass kind) {
+    Flow flow = flows.get(new FlowKey(namespace, kind, /* patient= */ true));
+    if (flow == null || !isFull(flow)) {
+      return false;
+    }
+    flow.rejectedAt = now;
+    return true;
+  }
+
+  private boolean isFull(Flow flow) {
+    return shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow);
   }
 
   /** Ends a call that has its response, or whose caller has left. Repeated calls do nothing. */
@@ -279,9 +293,13 @@ final class CallQueue {
     return now - call.arrivedAt >= Math.min(spare, maxWait);
   }
 
-  /** The shed flows share a short queue, which only refills the limit when calls end together. */
+  /**
+   * The shed flows share a short queue, which refills the limit when calls end together. Patient
+   * callers can wait half as long as a call runs, so fewer slots stay empty for them.
+   */
   private int maxWaiting(Flow flow) {
-    return Math.max(1, limit.value() / 8 / shed.size() / flow.key.kind().weight);
+    int weight = limit.value() / (flow.key.patient() ? 2 : 8);
+    return Math.max(1, weight / shed.size() / flow.key.kind().weight);
   }
 
   private void shedIfGrowing(Flow flow, int unread, long taskDelay) {

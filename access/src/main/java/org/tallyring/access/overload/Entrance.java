@@ -153,6 +153,11 @@ public final class Entrance {
     return left -> control.end(call, left);
   }
 
+  /** Rejects a call without a deadline if {@link #enter} would at once. Otherwise returns null. */
+  public @Nullable StatusRuntimeException tryReject(String namespace, CallClass kind) {
+    return control.tryReject(namespace, kind) ? rejection(namespace) : null;
+  }
+
   /**
    * Admits each read of a round separately, because a round can mix namespaces.
    *

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.server;
 
+import org.tallyring.aggregator.web.http.EarlyRejections;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.ImmutableMap;
@@ -157,6 +158,7 @@ public final class AggregatorServer implements AutoCloseable {
                         pipeline,
                         security.certificates() != null,
                         newConnections.reachedLoop(pipeline.channel()),
+                        new EarlyRejections(services.entrance(), security),
                         shutdown::track))
             .service(
                 GrpcService.builder()

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.server;
 
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
@@ -26,7 +27,7 @@ final class NewConnectionsTest {
     listener.writeInbound(connection);
     if (connection.isOpen()) {
       ProtocolSetup.install(
-          connection.pipeline(), true, connections.reachedLoop(connection), http2 -> {});
+          connection.pipeline(), true, connections.reachedLoop(connection), new ChannelInboundHandlerAdapter(), http2 -> {});
     }
     return connection;
   }

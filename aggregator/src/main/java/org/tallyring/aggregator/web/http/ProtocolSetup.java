@@ -2,6 +2,7 @@ package org.tallyring.aggregator.web.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
@@ -18,11 +19,13 @@ import java.util.function.Consumer;
  */
 public final class ProtocolSetup extends ChannelInboundHandlerAdapter {
   private final Runnable onEnd;
+  private final ChannelHandler rejections;
   private final Consumer<Channel> onHttp2;
   private int missingBytes = 4;
 
-  private ProtocolSetup(Runnable onEnd, Consumer<Channel> onHttp2) {
+  private ProtocolSetup(Runnable onEnd, ChannelHandler rejections, Consumer<Channel> onHttp2) {
     this.onEnd = onEnd;
+    this.rejections = rejections;
     this.onHttp2 = onHttp2;
   }
 
@@ -30,14 +33,15 @@ public final class ProtocolSetup extends ChannelInboundHandlerAdapter {
    * Prepares a new connection.
    *
    * @param onEnd runs when the first request begins or the connection closes
+   * @param rejections the {@link EarlyRejections} of the connection, if it uses HTTP/1
    */
   public static void install(
-      ChannelPipeline pipeline, boolean tls, Runnable onEnd, Consumer<Channel> onHttp2) {
+      ChannelPipeline pipeline, boolean tls, Runnable onEnd, ChannelHandler rejections, Consumer<Channel> onHttp2) {
     // Either way it sees plaintext, ahead of the codec.
     if (tls) {
-      pipeline.addLast(new ProtocolSetup(onEnd, onHttp2));
+      pipeline.addLast(new ProtocolSetup(onEnd, rejections, onHttp2));
     } else {
-      pipeline.addFirst(new ProtocolSetup(onEnd, onHttp2));
+      pipeline.addFirst(new ProtocolSetup(onEnd, rejections, onHttp2));
     }
   }
 
@@ -55,6 +59,7 @@ public final class ProtocolSetup extends ChannelInboundHandlerAdapter {
     ChannelHandlerContext http1 = pipeline.context(CombinedChannelDuplexHandler.class);
     ChannelHandlerContext http2 = pipeline.context(Http2ConnectionHandler.class);
     if (http1 != null) {
+      pipeline.addAfter(http1.name(), null, rejections);
       pipeline.addAfter(http1.name(), null, new IgnoredUpgrade());
     } else if (http2 != null) {
       resetAfterEarlyResponses(http2);

@@ -174,7 +174,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   private static HttpResponse reject(
       ServiceRequestContext context, StatusRuntimeException rejection) {
-    AggregatedHttpResponse response = REJECTIONS.computeIfAbsent(rejection, RestErrors::render);
+    AggregatedHttpResponse response = render(rejection);
     // Before 3.1, Segment's Node.js SDK ignores Retry-After, and drops a batch after 4 quick
     // attempts. So the server waits for it.
     String agent = context.request().headers().get(HttpHeaderNames.USER_AGENT, "");
@@ -182,6 +182,10 @@ public final class RestLimit extends SimpleDecoratingHttpService {
         ? HttpResponse.delayed(
             response, Errors.retryDelayOf(rejection).orElse(Duration.ZERO), context.eventLoop())
         : response.toHttpResponse();
+  }
+
+  static AggregatedHttpResponse render(StatusRuntimeException rejection) {
+    return REJECTIONS.computeIfAbsent(rejection, RestErrors::render);
   }
 
   private HttpResponse start(ServiceRequestContext context, HttpRequest request) {
@@ -272,7 +276,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   }
 
   /** Classifies a request by its RPC, its path with the query, and the length of its body. */
-  private static @Nullable CallClass classOf(String method, String target, long bytes) {
+  static @Nullable CallClass classOf(String method, String target, long bytes) {
     // The libraries send concurrent quota checks together, and a flood of batches must not stop
     // them.
     boolean awaited = bytes > 0 && bytes <= MAX_AWAITED_BYTES && target.contains("returning=");
