@@ -314,7 +314,9 @@ final class CallQueue {
     Call oldest = flow.waiting.first();
     // A call also waits for its event loop, before it arrives here and after it leaves.
     long waited = now - oldest.arrivedAt + Math.min(taskDelay, LONG_WAIT / 2);
-    if (oldest.timeout == NO_TIMEOUT && waited >= LONG_WAIT && now - flow.growsSince >= MIN_GROWTH) {
+    if (oldest.timeout == NO_TIMEOUT
+        && waited >= LONG_WAIT
+        && now - flow.growsSince >= MIN_GROWTH) {
       shed(flow);
     }
   }

@@ -73,6 +73,7 @@ final class CallQueueTest {
   private Predicate<Request> stuck = request -> false;
 
   private boolean yields;
+  private int loopDelay = CallQueue.TICK;
   private int timeoutTicks = TIMEOUT_TICKS;
   private int now;
   private int unexpired;
@@ -104,7 +105,7 @@ final class CallQueueTest {
     while (unexpired < requests.size() && now - requests.get(unexpired).arrival >= timeoutTicks) {
       requests.get(unexpired++).end(Outcome.TIMED_OUT);
     }
-    queue.tick(/* taskDelay= */ work.size() > CAPACITY ? CallQueue.TICK : 0, yields, 0);
+    queue.tick(/* taskDelay= */ work.size() > CAPACITY ? loopDelay : 0, yields, 0);
     return served;
   }
 
@@ -148,6 +149,18 @@ final class CallQueueTest {
         .filteredOn(request -> request.ticks > 0)
         .as("nearly all at once")
         .hasSizeLessThan(requests.size() / 20);
+  }
+
+  @Test
+  void aSurgeIsShedBeforeItsCallersLeaveAlthoughTheyAlsoWaitForTheEventLoop() {
+    loopDelay = 500;
+    for (int i = 0; i < TICKS_PER_SECOND; i++) {
+      send(4 * CAPACITY, "flood", CallClass.SINGLE);
+      tick();
+    }
+
+    assertThat(queue.isShedding()).isTrue();
+    assertThat(count(Outcome.TIMED_OUT)).isZero();
   }
 
   @Test

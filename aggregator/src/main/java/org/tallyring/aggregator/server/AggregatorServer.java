@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.server;
 
-import org.tallyring.aggregator.web.http.EarlyRejections;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.ImmutableMap;
@@ -48,6 +47,7 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.web.http.EarlyRejections;
 import org.tallyring.aggregator.web.http.ProtocolSetup;
 import org.tallyring.aggregator.web.http.StreamedRequests;
 import org.tallyring.proto.call.DirectMethods;

@@ -1,9 +1,9 @@
 package org.tallyring.aggregator.server;
 
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.List;
@@ -27,7 +27,11 @@ final class NewConnectionsTest {
     listener.writeInbound(connection);
     if (connection.isOpen()) {
       ProtocolSetup.install(
-          connection.pipeline(), true, connections.reachedLoop(connection), new ChannelInboundHandlerAdapter(), http2 -> {});
+          connection.pipeline(),
+          true,
+          connections.reachedLoop(connection),
+          new ChannelInboundHandlerAdapter(),
+          http2 -> {});
     }
     return connection;
   }

@@ -36,7 +36,11 @@ public final class ProtocolSetup extends ChannelInboundHandlerAdapter {
    * @param rejections the {@link EarlyRejections} of the connection, if it uses HTTP/1
    */
   public static void install(
-      ChannelPipeline pipeline, boolean tls, Runnable onEnd, ChannelHandler rejections, Consumer<Channel> onHttp2) {
+      ChannelPipeline pipeline,
+      boolean tls,
+      Runnable onEnd,
+      ChannelHandler rejections,
+      Consumer<Channel> onHttp2) {
     // Either way it sees plaintext, ahead of the codec.
     if (tls) {
       pipeline.addLast(new ProtocolSetup(onEnd, rejections, onHttp2));
