@@ -129,13 +129,14 @@ final class OverloadTest {
                 sendFlood(50);
                 return running.admission.isShedding();
               });
+      // Only a response that has bypassed Armeria lacks the date.
       await()
           .pollInSameThread()
           .until(
               () -> {
                 sendFlood(50);
                 rejection.set(exchange(connection, write("default", "rest")));
-                return requireNonNull(rejection.get()).contains("\"limit\":\"load\"");
+                return !requireNonNull(rejection.get()).contains("date:");
               });
 
       assertThat(rejection.get())
