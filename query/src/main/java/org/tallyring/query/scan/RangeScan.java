@@ -73,21 +73,24 @@ public final class RangeScan {
     byte[] prefix = plan.getPrefix().toByteArray();
     byte[] part = plan.getContains().toByteArray();
     String search = searchForm(plan.getSearch());
-    if (prefix.length + part.length + search.length() + plan.getExceptCount() == 0) {
+    boolean byText = prefix.length + part.length + search.length() > 0;
+    if (!byText && plan.getExceptCount() == 0) {
       return null;
     }
     boolean[] matching = new boolean[keys.size()];
     for (int slot = 0; slot < matching.length; slot++) {
-      byte[] key = keys.get(slot);
       matching[slot] =
-          key.length >= prefix.length
-              && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length)
-              && Bytes.indexOf(key, part) >= 0
-              && !scan.excludes(keys, slot)
-              && (search.isEmpty()
-                  || searchForm(new String(key, StandardCharsets.UTF_8)).contains(search));
+          !scan.excludes(keys, slot) && (!byText || matches(keys.get(slot), prefix, part, search));
     }
     return matching;
+  }
+
+  private static boolean matches(byte[] key, byte[] prefix, byte[] part, String search) {
+    return key.length >= prefix.length
+        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length)
+        && Bytes.indexOf(key, part) >= 0
+        && (search.isEmpty()
+            || searchForm(new String(key, StandardCharsets.UTF_8)).contains(search));
   }
 
   /** An accent may be part of its letter, or follow it as in the file names of macOS. */

@@ -2,16 +2,14 @@ package org.tallyring.query.scan;
 
 import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -33,13 +31,19 @@ public final class Scan {
   private final List<Optional<BucketSet>> baselines;
   private final Map<String, List<Interval>> bounds = new LinkedHashMap<>();
 
-  /** Lazy, because a read of a fresh view does not need it. */
-  private final Supplier<Set<ByteString>> excluded;
+  /** Sorted. Lazy, because a read of a fresh view does not need it. */
+  private final Supplier<List<byte[]>> excluded;
 
   /** Decodes a plan in the calendar of its namespace. */
   public Scan(ScanPlan plan, Calendar calendar) {
     this.plan = plan;
-    excluded = Suppliers.memoize(() -> new HashSet<>(plan.getExceptList()));
+    excluded =
+        Suppliers.memoize(
+            () ->
+                plan.getExceptList().stream()
+                    .map(ByteString::toByteArray)
+                    .sorted(Arrays::compareUnsigned)
+                    .toList());
     period = BucketSet.of(plan.getPeriod(), calendar);
     slices = plan.getSlicesList().stream().map(slice -> BucketSet.of(slice, calendar)).toList();
     baselines =
@@ -93,8 +97,19 @@ public final class Scan {
 
   /** Whether the key in a slot is among the plan's excluded keys. */
   public boolean excludes(RangeKeys keys, int slot) {
-    return plan.getExceptCount() > 0
-        && excluded.get().contains(UnsafeByteOperations.unsafeWrap(keys.get(slot)));
+    // A binary search in place, because copying and hashing every key would dominate the scan.
+    for (int from = 0, to = plan.getExceptCount(); from < to; ) {
+      int middle = (from + to) / 2;
+      int order = keys.compare(slot, excluded.get().get(middle));
+      if (order == 0) {
+        return true;
+      } else if (order < 0) {
+        to = middle;
+      } else {
+        from = middle + 1;
+      }
+    }
+    return false;
   }
 
   /** Whether the labelled counts of a metric are read. */
