@@ -39,7 +39,7 @@ class SharedResults:
         self._parse = parse
         self._results: dict[object, _Shared] = {}
 
-    def get(self, query: object, request: Request) -> Document:
+    def get(self, query: object, request: Request, timeout: float) -> Document:
         """Returns a document that the caller may change."""
         started = monotonic()
         while last := self._results.get(query):
@@ -52,7 +52,8 @@ class SharedResults:
                     if self._results.get(query) is last:
                         self._results.pop(query, None)
                     last.replaced.set()
-            if not last.replaced.wait(_MAX_WAIT):
+            # A query waits at most twice, and must still have time for a request of its own.
+            if not last.replaced.wait(min(_MAX_WAIT, timeout / 4)):
                 break
         return self._fetch(query, request)
 

@@ -171,7 +171,7 @@ class Transport:
         """Returns the result of an idempotent request, which it retries until the timeout."""
         deadline = monotonic() + timeout
         send = partial(self._retry, method, path, body, timeout, deadline)
-        return self._shared.get((path, body), send)
+        return self._shared.get((path, body), send, timeout)
 
     def _retry(
         self, method: str, path: str, body: bytes | None, timeout: float, deadline: float

@@ -139,11 +139,13 @@ final class Reader implements AutoCloseable {
   /** Starts a request, unless it can share the result of an equal one. */
   private <R, A> CompletableFuture<Supplier<A>> read(ReadRequest<R, A> request, Duration timeout) {
     Object query = request.query();
-    if (query == null || closed || stopped != null) {
+    if (query == null
+        || closed
+        || stopped != null
+        || timeout.compareTo(SharedResults.MIN_TIMEOUT) < 0) {
       return start(request, timeout)
           .thenApply(response -> () -> request.converter().apply(response));
     }
-    Arguments.requirePositive("timeout", timeout);
     return shared.get(
         query,
         () -> {

@@ -23,6 +23,9 @@ final class SharedResults {
   /** The longest that a slow request delays the queries that could share its result. */
   static final Duration MAX_WAIT = Duration.ofMillis(20);
 
+  /** A query may wait twice before its timeout starts, which would distort a shorter one. */
+  static final Duration MIN_TIMEOUT = MAX_WAIT.multipliedBy(5);
+
   /** After this time, a result no longer shows that its query is frequent. */
   private static final long UNUSED_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -37,7 +40,7 @@ final class SharedResults {
   private record Shared(
       Supplier<?> result, long validUntil, AtomicBoolean fetching, CompletableFuture<?> replaced) {}
 
-  private final Map<Object, Shared> results = new ConcurrentHashMap<>();
+  private volatile Map<Object, Shared> results = new ConcurrentHashMap<>();
   private final LongSupplier nanos;
   private final BiConsumer<Runnable, Duration> timer;
 
@@ -77,6 +80,7 @@ final class SharedResults {
   private <A> CompletableFuture<Supplier<A>> fetch(
       Object query, Supplier<CompletableFuture<Response<A>>> request) {
     long sentAt = nanos.getAsLong();
+    Map<Object, Shared> atStart = results;
     return request
         .get()
         .thenApply(
@@ -87,22 +91,22 @@ final class SharedResults {
               }
               A converted = response.result().get();
               Supplier<A> result = () -> converted;
-              keep(query, result, sentAt + maxAge.toNanos());
+              keep(atStart, query, result, sentAt + maxAge.toNanos());
               return result;
             });
   }
 
-  private void keep(Object query, Supplier<?> result, long validUntil) {
+  private void keep(Map<Object, Shared> kept, Object query, Supplier<?> result, long validUntil) {
     long now = nanos.getAsLong();
-    results.values().removeIf(old -> now - old.validUntil() > UNUSED_NANOS);
-    if (results.size() < MAX_RESULTS) {
-      results.put(
+    kept.values().removeIf(old -> now - old.validUntil() > UNUSED_NANOS);
+    if (kept.size() < MAX_RESULTS) {
+      kept.put(
           query, new Shared(result, validUntil, new AtomicBoolean(), new CompletableFuture<>()));
     }
   }
 
-  /** Drops all results, so that the next queries see a change of definitions or a deletion. */
+  /** Drops all results, also those in flight, so that the next queries see a deletion. */
   void clear() {
-    results.clear();
+    results = new ConcurrentHashMap<>();
   }
 }

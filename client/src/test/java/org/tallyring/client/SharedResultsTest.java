@@ -69,6 +69,16 @@ final class SharedResultsTest {
   }
 
   @Test
+  void aResultThatWasRequestedBeforeADeletionIsNotKept() {
+    var unused = query("top");
+
+    shared.clear();
+    respond(0, Duration.ofMillis(100));
+
+    assertThat(query("top")).isNotDone();
+  }
+
+  @Test
   void aFailureIsNotShared() {
     expireAResult();
     CompletableFuture<Integer> failed = query("top");

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
  *
  * <p>A long queue is not yet an overload: a burst drains, and callers that wait for their responses
  * form a queue of constant length. A flow is <em>shed</em> once a call has waited so long that it
- * could no longer meet its deadline. It then keeps a short queue, and has its other calls
- * rejected on arrival. Unless its callers are patient, it serves the newest call first.
+ * could no longer meet its deadline. It then keeps a short queue, and has its other calls rejected
+ * on arrival. Unless its callers are patient, it serves the newest call first.
  *
  * <p>Most HTTP clients declare no deadline. They reveal it when they leave, but by then a surge has
  * opened thousands of connections. So their flow is also shed once it is long and keeps growing.
@@ -343,7 +343,8 @@ final class CallQueue {
   private void startWaiting() {
     while (running < limit.value() && !turns.isEmpty()) {
       Flow flow = turns.first();
-      Call next = shed.contains(flow) && !flow.hasTime() ? flow.waiting.last() : flow.waiting.first();
+      Call next =
+          shed.contains(flow) && !flow.hasTime() ? flow.waiting.last() : flow.waiting.first();
       dequeue(flow, next);
       start(flow, next);
       decisions.accept(() -> next.afterWait.accept(State.RUNNING));

@@ -27,6 +27,7 @@ import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.PathKey;
 import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.StreamedRequests;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.CompleteRanking;
@@ -72,9 +73,10 @@ final class QueryResource {
     return kept == null ? routes.serve(context, request) : kept.apply(request.headers());
   }
 
-  /** Whether a response may be a download, which must not be buffered. */
+  /** Whether a response must be streamed, as a download must. */
   static boolean mayStream(RoutingContext routing) {
-    return Strings.nullToEmpty(routing.query()).contains(FORMAT);
+    return Strings.nullToEmpty(routing.query()).contains(FORMAT)
+        || StreamedRequests.mayBeReset(routing);
   }
 
   /** Any query, as a JSON object of parameters. */

@@ -76,7 +76,7 @@ public final class RestServices {
         server,
         new EventsResource(cluster, writes, namespaces, admin, authenticator, registry, clock),
         errors,
-        routes -> new StreamedRequests(Compression.of(routes), routing -> false));
+        routes -> new StreamedRequests(Compression.of(routes), StreamedRequests::mayBeReset));
     for (Object resource :
         List.of(
             new TopKStreamResource(queries, watches, lifetime, rendered),

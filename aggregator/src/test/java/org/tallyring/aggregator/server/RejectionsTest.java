@@ -83,6 +83,7 @@ final class RejectionsTest {
       StringBuilder body = new StringBuilder();
       byte type;
       byte[] payload;
+      int lastDataBytes = -1;
       do {
         int lengthAndType = input.readInt();
         type = (byte) lengthAndType;
@@ -91,10 +92,12 @@ final class RejectionsTest {
         payload = input.readNBytes(lengthAndType >>> 8);
         if (type == Http2FrameTypes.DATA) {
           body.append(new String(payload, StandardCharsets.UTF_8));
+          lastDataBytes = payload.length;
         }
       } while (type != Http2FrameTypes.RST_STREAM);
 
       assertThat(body).contains("UNAUTHENTICATED").endsWith("}");
+      assertThat(lastDataBytes).as("curl 7 needs the end in a frame of its own").isZero();
       assertThat(Http2Error.valueOf(ByteBuffer.wrap(payload).getInt()))
           .isEqualTo(Http2Error.NO_ERROR);
     }

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.web.http;
 
 import com.linecorp.armeria.common.ExchangeType;
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
@@ -27,6 +28,14 @@ public final class StreamedRequests extends SimpleDecoratingHttpService {
   public static HttpService ofGrpc(HttpService service) {
     return new StreamedRequests(
         service, routing -> service.exchangeType(routing).isResponseStreaming());
+  }
+
+  /**
+   * Whether an error may precede the end of an HTTP/2 request. The reset that follows such an error
+   * makes curl 7 drop it, unless the response is streamed.
+   */
+  public static boolean mayBeReset(RoutingContext routing) {
+    return routing.sessionProtocol().isMultiplex() && routing.method() == HttpMethod.POST;
   }
 
   @Override
