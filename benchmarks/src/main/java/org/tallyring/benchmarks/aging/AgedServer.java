@@ -6,6 +6,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.ServerOptions;
@@ -73,7 +74,7 @@ final class AgedServer {
   }
 
   private long pid() {
-    return Iterables.getOnlyElement(servers.pids().values());
+    return Objects.requireNonNull(servers.pids().get(GeneratedCluster.STANDALONE));
   }
 
   /** Kills the server as {@code kill -9} does, and prints the first warnings since its start. */
