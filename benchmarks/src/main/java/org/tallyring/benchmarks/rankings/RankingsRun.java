@@ -27,9 +27,8 @@ public final class RankingsRun implements Callable<Integer> {
 
   private static final int MAX_KEYS = 10_000_000;
 
-  /** The peak is last, because it changes the data, and waits for the other rankings to expire. */
   private static final String DEFAULT_ROWS =
-      "tenant,1h,24h,30d,country,offset,trending,panels,redis-24h,peak";
+      "tenant,1h,24h,30d,country,offset,trending,panels,redis-24h";
 
   private static final String OTHER_ROWS = "redis-30d";
 

@@ -30,7 +30,7 @@ final class RankingsTable {
           "Baseline",
           "JIT cores");
 
-  final Duration length;
+  private final Duration length;
   private boolean failed;
 
   RankingsTable(Duration length) {
@@ -79,32 +79,13 @@ final class RankingsTable {
   }
 
   /** Adds the rate and the latencies of callers, followed by the CPU columns, if any. */
-  void add(String name, Callers warm, Callers measured, double... cpu) {
+  private void add(String name, Callers warm, Callers measured, double... cpu) {
     double[] calls = {
       measured.perSecond(), measured.millis(50), measured.millis(99), warm.firstMillis()
     };
     Multiset<String> errors = Multisets.sum(warm.errors(), measured.errors());
     failed |= !errors.isEmpty();
     addFigures(name, Doubles.concat(calls, cpu), errors.isEmpty() ? "0" : errors.toString());
-  }
-
-  /** Adds the rate and the CPU cost of a number of writes. */
-  void addWrites(String name, long writes, ServerCpu start, ServerCpu end) {
-    double rate = writes * 1e9 / (end.at() - start.at());
-    double cores = end.coresSince(start);
-    addFigures(
-        name,
-        new double[] {
-          rate,
-          Double.NaN,
-          Double.NaN,
-          Double.NaN,
-          cores * 1e3 / rate,
-          cores,
-          Double.NaN,
-          end.jitCoresSince(start)
-        },
-        "");
   }
 
   private static void addFigures(String name, double[] figures, String errors) {

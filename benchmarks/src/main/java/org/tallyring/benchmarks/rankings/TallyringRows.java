@@ -32,9 +32,6 @@ final class TallyringRows implements AutoCloseable {
   /** Enough identical queries for the server to maintain their ranking. */
   private static final int WARM_UP_CALLS = 4;
 
-  /** The server stops maintaining a ranking a minute after its last query. */
-  private static final Duration VIEW_EXPIRY = Duration.ofSeconds(65);
-
   private final Events events;
   private final RankingsTable table;
   private final Duration warmUp;
@@ -45,7 +42,6 @@ final class TallyringRows implements AutoCloseable {
   private final List<ManagedChannel> channels;
   private int nextChannel;
 
-  private long viewsExpireAt = System.nanoTime();
   private int bursts;
 
   TallyringRows(
@@ -72,21 +68,15 @@ final class TallyringRows implements AutoCloseable {
   }
 
   void load() {
-    measureWrites("loading", () -> events.load(shop));
+    events.load(shop);
+    requireAcknowledged();
     // Snapshots and compaction follow the load, and would raise the first baseline.
     whileWriting(() -> Uninterruptibles.sleepUninterruptibly(warmUp));
   }
 
   void measure(String row) {
-    if (row.equals("peak")) {
-      measurePeak();
-    } else {
-      whileWriting(() -> measureReads(row));
-    }
+    whileWriting(() -> measureReads(row));
     requireAcknowledged();
-    if (!row.equals(TENANT)) {
-      viewsExpireAt = System.nanoTime() + VIEW_EXPIRY.toNanos();
-    }
   }
 
   private void measureReads(String row) {
@@ -121,36 +111,6 @@ final class TallyringRows implements AutoCloseable {
 
   private void measurePolls(String row, List<Caller> callers, List<Caller> small) {
     table.measure(row, cpu, callers, WARM_UP_CALLS, small);
-  }
-
-  private void measurePeak() {
-    Uninterruptibles.sleepUninterruptibly(
-        Duration.ofNanos(viewsExpireAt - System.nanoTime()).minus(warmUp));
-    writeAtPeak(warmUp);
-    measureWrites("peak, no rankings", () -> writeAtPeak(table.length));
-    List<Caller> five =
-        pollers(Stream.of("1h", "24h", "30d", "country", "offset").map(TallyringRows::ranking));
-    Callers warm = new Callers(five, Callers.REFRESH_PAUSE, Duration.ZERO, WARM_UP_CALLS);
-    whileWriting(warm::await);
-    Callers measured = new Callers(five, Callers.REFRESH_PAUSE, table.length, 1);
-    measureWrites("peak, 5 rankings", () -> writeAtPeak(table.length));
-    table.add("5 rankings during peak", warm, measured.await());
-  }
-
-  private void writeAtPeak(Duration length) {
-    long endAt = System.nanoTime() + length.toNanos();
-    while (System.nanoTime() - endAt < 0) {
-      events.send(shop, 1_000);
-    }
-    shop.flush();
-  }
-
-  private void measureWrites(String name, Runnable writes) {
-    long before = shop.totals().applied();
-    ServerCpu start = cpu.get();
-    writes.run();
-    table.addWrites(name, shop.totals().applied() - before, start, cpu.get());
-    requireAcknowledged();
   }
 
   private void whileWriting(Runnable measurement) {
