@@ -86,7 +86,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "connect") {
     await connect(line.split("\t")[1], key);
   } else if (command === "top") {
-    await client.topK(metric).then(
+    // The result of a span is never reused, so each call reaches a server.
+    await client.topK(metric, { last: "1h" }).then(
       () => print("top", key),
       (error) => printFailure(key, error),
     );

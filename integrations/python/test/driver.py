@@ -75,7 +75,8 @@ def call(client, command, metric, key, *fields):
     elif command == "count":
         emit("count", key, f"{Decimal(client.count(metric, key)['count']):f}")
     elif command == "top":
-        client.top_k(metric, timeout=120)
+        # The result of a span is never reused, so each call reaches a server.
+        client.top_k(metric, last="1h", timeout=120)
         emit("top", key)
     else:
         record(client, command, metric, key, *fields)

@@ -130,7 +130,8 @@ public final class JavaDriver {
         }
         case "connect" -> connect(command[1], key);
         case "top" -> {
-          client.topK(command[1], WindowSelection.allTime(), 1);
+          // The result of a span is never reused, so each call reaches a server.
+          client.topK(command[1], WindowSelection.last(Duration.ofHours(1)), 1);
           print("top", key);
         }
         case "ping" -> print("pong");
