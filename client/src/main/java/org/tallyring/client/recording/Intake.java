@@ -216,9 +216,14 @@ final class Intake {
     bytes = 0;
   }
 
+  /** Whether there is an open batch that was started at or before {@code time}. */
+  synchronized boolean isStartedBy(long time) {
+    return columns != null && startedAt - time <= 0;
+  }
+
   /** Seals the open batch if it was started at or before {@code time}. */
   synchronized void sealIfStartedBy(long time) {
-    if (columns != null && startedAt - time <= 0) {
+    if (isStartedBy(time)) {
       seal();
     }
   }
@@ -230,7 +235,7 @@ final class Intake {
    * @return whether a batch was sealed
    */
   synchronized boolean sealUntimedIfStartedBy(long time, int overhead) {
-    if (columns == null || columns.isTimed() || startedAt - time > 0) {
+    if (columns == null || columns.isTimed() || !isStartedBy(time)) {
       return false;
     }
     bytes += overhead;

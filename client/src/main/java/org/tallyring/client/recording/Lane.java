@@ -261,11 +261,21 @@ final class Lane {
     }
   }
 
-  /** Seals the open batch, unless it is young and a request is in flight or being delivered. */
-  void sealIfLingered(long now, boolean delivering) {
-    long linger = idle ? 0 : RecordingSettings.LINGER_WHILE_BUSY.toNanos();
-    intake.sealIfStartedBy(
-        now - Math.max(linger, intake.isAwaited() ? holdNanos(now, delivering) : 0));
+  /**
+   * Seals the open batch, unless it is young and a request is in flight or being delivered.
+   *
+   * @param released whether awaited batches no longer wait for a {@link Round}
+   */
+  void sealIfLingered(long now, boolean delivering, boolean released) {
+    if (released || !intake.isAwaited() || holdNanos(now, delivering) == 0) {
+      intake.sealIfStartedBy(now - (idle ? 0 : RecordingSettings.LINGER_WHILE_BUSY.toNanos()));
+    }
+  }
+
+  /** Whether an awaited batch has waited for a {@link Round} for as long as it may. */
+  boolean isHeldTooLong(long now, boolean delivering) {
+    long hold = intake.isAwaited() && !backedUp ? holdNanos(now, delivering) : 0;
+    return hold > 0 && intake.isStartedBy(now - hold);
   }
 
   /** The age up to which an awaited batch stays open for a {@link Round}; 0 if there is none. */

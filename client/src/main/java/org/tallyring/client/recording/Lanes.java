@@ -188,15 +188,18 @@ final class Lanes implements ShardStream.Listener {
     lingering.set(false);
     long now = loop.nanoTime();
     long tooOld = now - RecordingSettings.TIME_PRECISION.minus(RecordingSettings.LINGER).toNanos();
+    boolean delivering = results.isDelivering();
     int open = 0;
+    // Held batches leave together. One by one, each would start a round that holds all the others.
+    boolean released = false;
     for (Lane lane : ring.lanes) {
       open += lane.intake().isBuilding() ? 1 : 0;
+      released |= lane.isHeldTooLong(now, delivering);
     }
     boolean due = now - lingeringSince >= RecordingSettings.lingerNanos(open) || budget.isTight();
     if (due) {
       lingeringSince = now;
     }
-    boolean delivering = results.isDelivering();
     boolean anyOpen = false;
     for (Lane lane : ring.lanes) {
       if (!lane.intake().isBuilding()) {
@@ -204,7 +207,7 @@ final class Lanes implements ShardStream.Listener {
       }
       if (!lane.isBackedUp()) {
         if (due || lane.intake().isAwaited()) {
-          lane.sealIfLingered(now, delivering);
+          lane.sealIfLingered(now, delivering, released);
         } else {
           lane.intake().sealIfStartedBy(tooOld);
         }

@@ -155,17 +155,23 @@ final class BatchingTest {
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 256})
   void waitingCallersOfASlowClusterShareMessagesAtAnyRangeCount(int ranges) {
+    for (int seed = 1; seed <= 10; seed++) {
+      assertThatCallersShareMessages(ranges, seed);
+    }
+  }
+
+  private static void assertThatCallersShareMessages(int ranges, int seed) {
     try (RecorderHarness slow = new RecorderHarness(ranges, 3)) {
       Set<Long> sendTimes = new HashSet<>();
       AtomicInteger rows = new AtomicInteger();
       // Shards that respond at the same instant would keep the callers together without rounds.
-      Random delays = new Random(1);
+      Random delays = new Random(seed);
       slow.cluster.delays(
           () -> {
             sendTimes.add(slow.loop.nanoTime());
             return Duration.ofNanos(delays.nextInt(10_000_000, 20_000_000));
           });
-      Random keys = new Random(1);
+      Random keys = new Random(seed);
       for (int caller = 0; caller < 50; caller++) {
         callRepeatedly(slow, keys);
         slow.advance(Duration.ofMillis(1));
@@ -181,7 +187,7 @@ final class BatchingTest {
 
       assertThat(sendTimes).hasSizeGreaterThan(40);
       assertThat(rows.get())
-          .as("50 callers per round, except at both ends")
+          .as("50 callers per round, except at both ends, with seed %d", seed)
           .isBetween(50 * (sendTimes.size() - 1), 50 * (sendTimes.size() + 1));
     }
   }
