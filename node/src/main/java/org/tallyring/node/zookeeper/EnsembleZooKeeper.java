@@ -71,7 +71,10 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    */
   private static final int START_SECONDS = 60;
 
-  /** In both periods, a follower leaves its leader only if their link stays broken this long. */
+  /**
+   * A follower leaves its leader only if their link stays broken this long, because a node that
+   * starts or is overloaded can miss heartbeats for a second. A dead leader times out sooner.
+   */
   private static final Duration BROKEN_LINK_GRACE = Duration.ofSeconds(2);
 
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
@@ -117,9 +120,6 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     /** Confined to the peer's thread. */
     private long leftQuorumAt = createdAt;
 
-    /** When the longer timeouts for the current leader end. */
-    private volatile long warmAt = createdAt;
-
     private Peer() throws SaslException {}
 
     @Override
@@ -145,9 +145,8 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
 
     private Duration grace() {
-      long now = System.nanoTime();
-      boolean starting = now - createdAt < TimeUnit.SECONDS.toNanos(START_SECONDS);
-      return starting || (inQuorum && now - warmAt < 0) ? BROKEN_LINK_GRACE : Duration.ZERO;
+      boolean starting = System.nanoTime() - createdAt < TimeUnit.SECONDS.toNanos(START_SECONDS);
+      return starting || inQuorum ? BROKEN_LINK_GRACE : Duration.ZERO;
     }
 
     private void leaveAvoidedLeader() {
@@ -240,7 +239,6 @@ public final class EnsembleZooKeeper implements AutoCloseable {
           Socket leader = follower.getSocket();
           long age = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdAt);
           long seconds = Math.max(NEW_LEADER_SECONDS, START_SECONDS - age);
-          warmAt = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
           CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS)
               .execute(() -> shortenTimeout(leader));
         }
