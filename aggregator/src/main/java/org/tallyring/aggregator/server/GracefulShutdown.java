@@ -7,7 +7,6 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -98,9 +97,7 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
     // Counted before the check, so that no accepted call is missed.
     inFlight.incrementAndGet();
     var unused = context.log().whenComplete().thenRun(this::finished);
-    if (rejecting
-        && !ALWAYS_SERVED.contains(context.path())
-        && context.config().service().as(GrpcService.class) == null) {
+    if (rejecting && !ALWAYS_SERVED.contains(context.path())) {
       throw shuttingDown();
     }
     return next.serve(context, request);
@@ -115,13 +112,12 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    boolean endless = isEndless(call.getMethodDescriptor());
-    if (endless ? begun : rejecting) {
+    if (!isEndless(call.getMethodDescriptor())) {
+      return next.startCall(call, headers);
+    }
+    if (begun) {
       new AbortableCall<>(call).abort(shuttingDown());
       return new ServerCall.Listener<>() {};
-    }
-    if (!endless) {
-      return next.startCall(call, headers);
     }
     AbortableCall<Q, R> stream = new AbortableCall<>(call);
     ServerCall.Listener<Q> handler = next.startCall(stream, headers);

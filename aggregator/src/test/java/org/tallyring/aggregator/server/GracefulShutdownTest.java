@@ -7,7 +7,10 @@ import static org.tallyring.testkit.Waits.TIMEOUT;
 
 import io.grpc.ConnectivityState;
 import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -81,6 +84,29 @@ final class GracefulShutdownTest {
       held.join().onCompleted();
 
       assertThat(inFlight).succeedsWithin(TIMEOUT).isEqualTo(applied);
+      assertThat(closed).succeedsWithin(TIMEOUT);
+    }
+  }
+
+  @Test
+  void finishesAGrpcCallWhoseMessageIsStillArriving() throws Exception {
+    try (RunningAggregator running = new RunningAggregator();
+        Socket upload = new Socket(InetAddress.getLoopbackAddress(), running.aggregator.port())) {
+      upload.setSoTimeout((int) TIMEOUT.toMillis());
+      String head =
+          "POST /tallyring.v1.TopologyService/GetTopology HTTP/1.1\r\nhost: localhost\r\n"
+              + "content-type: application/grpc-web\r\ncontent-length: 5\r\n"
+              + "connection: close\r\nexpect: 100-continue\r\n\r\n";
+      upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+      assertThat(upload.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+      CompletableFuture<Void> closed =
+          CompletableFuture.runAsync(
+              running.aggregator::closeGracefully, task -> new Thread(task).start());
+      await().until(() -> running.get("/top-k").body().contains("shutting down"));
+
+      upload.getOutputStream().write(new byte[5]);
+
+      assertThat(upload.getInputStream().readAllBytes()).asString().contains("grpc-status: 0");
       assertThat(closed).succeedsWithin(TIMEOUT);
     }
   }
