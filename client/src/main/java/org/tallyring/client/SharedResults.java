@@ -105,7 +105,7 @@ final class SharedResults {
     }
   }
 
-  /** Drops all results, also those in flight, so that the next queries see a deletion. */
+  /** Drops all results, also those in flight, so that the client adds no lag to a deletion. */
   void clear() {
     results = new ConcurrentHashMap<>();
   }

@@ -29,6 +29,14 @@ public final class RequestMemory {
   private static final Share LARGE = new Share(32);
   private static final Share STREAMED = new Share(16);
   private static final Share UNAUTHENTICATED = new Share(64);
+  private static final Share OPEN = new Share(16);
+  private static final Share OPEN_UNAUTHENTICATED = new Share(64);
+
+  private enum Kind {
+    BODY,
+    STREAMED_MESSAGE,
+    OPEN_REQUEST
+  }
 
   private static final class Share {
     /** The most that one tenant can hold. All together stay below 1.5 times that. */
@@ -60,7 +68,7 @@ public final class RequestMemory {
     }
   }
 
-  private final boolean streamed;
+  private final Kind kind;
 
   @GuardedBy("this")
   private String tenant = "";
@@ -76,16 +84,21 @@ public final class RequestMemory {
 
   /** Starts the charge of a unary request. */
   public RequestMemory() {
-    this(false);
+    this(Kind.BODY);
   }
 
-  private RequestMemory(boolean streamed) {
-    this.streamed = streamed;
+  private RequestMemory(Kind kind) {
+    this.kind = kind;
   }
 
   /** Starts the charge of a message that waits in its stream. */
   public static RequestMemory ofStreamedMessage() {
-    return new RequestMemory(true);
+    return new RequestMemory(Kind.STREAMED_MESSAGE);
+  }
+
+  /** Starts the charge of a request that its caller keeps open, without its body. */
+  public static RequestMemory ofOpenRequest() {
+    return new RequestMemory(Kind.OPEN_REQUEST);
   }
 
   /** Moves the charge to a tenant. Fails as {@link #add} does. */
@@ -122,11 +135,15 @@ public final class RequestMemory {
 
   @GuardedBy("this")
   private @Nullable Share shareOf(long total) {
-    if (tenant.startsWith(ANONYMOUS)) {
+    boolean anonymous = tenant.startsWith(ANONYMOUS);
+    if (kind == Kind.OPEN_REQUEST) {
+      return anonymous ? OPEN_UNAUTHENTICATED : OPEN;
+    }
+    if (anonymous) {
       // Health checks and logins must pass while other anonymous requests fill their share.
       return total <= MAX_TINY_BYTES ? null : UNAUTHENTICATED;
     }
-    if (streamed) {
+    if (kind == Kind.STREAMED_MESSAGE) {
       return STREAMED;
     }
     return total <= MAX_TINY_BYTES ? TINY : total <= MAX_SMALL_BYTES ? SMALL : LARGE;

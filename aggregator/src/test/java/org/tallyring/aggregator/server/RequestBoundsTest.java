@@ -89,7 +89,10 @@ final class RequestBoundsTest {
   }
 
   private void hold(String tenant, long bytes) {
-    RequestMemory memory = new RequestMemory();
+    hold(new RequestMemory(), tenant, bytes);
+  }
+
+  private void hold(RequestMemory memory, String tenant, long bytes) {
     held.add(memory::release);
     memory.assignTo(tenant);
     memory.add(bytes);
@@ -269,6 +272,33 @@ final class RequestBoundsTest {
                 .check(HealthCheckRequest.getDefaultInstance())
                 .getStatus())
         .isEqualTo(ServingStatus.SERVING);
+  }
+
+  @Test
+  void requestsThatStrangersKeepOpenFillOnlyTheirOwnShare() throws Exception {
+    hold(RequestMemory.ofOpenRequest(), RequestMemory.ANONYMOUS, HEAP);
+
+    assertThat(head(begin("POST /v1/batch", JSON, "unknown", "content-length: 100")))
+        .startsWith("HTTP/1.1 429");
+    assertThat(head(begin("POST " + RECORD, GRPC, "unknown", "content-length: 100")))
+        .contains("grpc-status: 8", "TALLY_HEAP");
+    var watch =
+        HealthGrpc.newBlockingStub(secured.running.channel)
+            .withDeadlineAfter(Waits.TIMEOUT)
+            .watch(HealthCheckRequest.getDefaultInstance());
+    assertThat(Errors.reasonOf(catchThrowable(() -> watch.forEachRemaining(status -> {}))))
+        .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    assertThat(postEvent("shop", shop)).isEqualTo(200);
+    assertThat(record("shop", shop, LARGE_BYTES).getApplied()).isEqualTo(1);
+  }
+
+  @Test
+  void aCallerWithTooManyOpenRequestsIsRejectedAndOthersAreServed() throws Exception {
+    hold(RequestMemory.ofOpenRequest(), "caller shop", HEAP / 16);
+
+    assertThat(head(begin("POST " + RECORD, GRPC, shop, "content-length: 100")))
+        .contains("grpc-status: 8", "TALLY_HEAP");
+    assertThat(record("blog", blog, LARGE_BYTES).getApplied()).isEqualTo(1);
   }
 
   @Test

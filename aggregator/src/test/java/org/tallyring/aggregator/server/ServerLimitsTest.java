@@ -32,6 +32,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -298,6 +299,22 @@ final class ServerLimitsTest {
     assertThat(get("/v1/namespaces").statusCode()).isEqualTo(503);
     new OpenCall().firstResponse.join();
     await().until(() -> gauge("tallyring.calls") == 2);
+  }
+
+  @Test
+  void aStalledUploadTakesNoCallSlot() throws Exception {
+    try (Socket upload = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      upload.setSoTimeout(30_000);
+      String head =
+          "POST /v1/batch HTTP/1.1\r\nhost: localhost\r\ncontent-length: 100\r\n"
+              + "expect: 100-continue\r\n\r\n";
+      upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+      assertThat(upload.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+      // The server sends that response just before it handles the request.
+      assertThat(get("/livez").statusCode()).isEqualTo(200);
+
+      assertThat(gauge("tallyring.calls")).isZero();
+    }
   }
 
   @Test

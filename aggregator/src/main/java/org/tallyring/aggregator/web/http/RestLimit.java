@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.web.http;
 
 import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.ExchangeType;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   private static final int MAX_AWAITED_BYTES = 16 << 10;
 
+  /** The heap that Armeria holds for an open request, without its headers. */
+  private static final int CONTEXT_BYTES = 6 << 10;
+
   /** There are only a few, and rendering one would cost more than the rest of a rejection. */
   private static final Map<StatusRuntimeException, AggregatedHttpResponse> REJECTIONS =
       new ConcurrentHashMap<>();
@@ -85,31 +90,30 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
     GrpcService grpc = context.config().service().as(GrpcService.class);
     if (grpc != null) {
-      return grpc.exchangeType(context.routingContext()).isRequestStreaming()
-          ? serveStream(context, request)
-          : serveMessage(context, request);
+      ExchangeType type = grpc.exchangeType(context.routingContext());
+      String tenant = callerTenant(context, /* anonymousRoute= */ false);
+      if (type != ExchangeType.UNARY && tenant.startsWith(RequestMemory.ANONYMOUS)) {
+        // A health watch and reflection need no token, and never time out.
+        chargeWhileOpen(context, tenant, context.log().whenComplete(), context::cancel);
+      }
+      return type.isRequestStreaming()
+          ? serveStream(context, request, tenant)
+          : serveMessage(context, request, tenant);
     }
     if (EXEMPT_PATHS.contains(context.path())) {
       return unwrap().serve(context, request);
     }
-    calls.begin();
     RequestMemory memory = new RequestMemory();
     RequestCharges.set(context, memory);
-    var unused =
-        context
-            .log()
-            .whenComplete()
-            .thenRun(
-                () -> {
-                  calls.end();
-                  memory.release();
-                });
+    var unused = context.log().whenComplete().thenRun(memory::release);
     AnnotatedService route = context.config().service().as(AnnotatedService.class);
     if (route == null) {
       // No such service reads a body.
+      count(context);
       return unwrap().serve(context, request);
     }
     if (request.isEmpty()) {
+      count(context);
       return neverQueued.test(request)
           ? start(context, request)
           : admit(context, request, route, null);
@@ -117,9 +121,10 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     Permission own = route.method().getAnnotation(Permission.class);
     boolean anonymous = own != null && own.value() == RequiredPermission.Scope.ANONYMOUS;
     String namespace = context.pathParam("namespace");
-    memory.assignTo(anonymous || namespace == null ? callerTenant(context, anonymous) : namespace);
+    String tenant = anonymous || namespace == null ? callerTenant(context, anonymous) : namespace;
     Function<HttpData, HttpResponse> arrived =
         body -> {
+          count(context);
           String keyed = null;
           if (anonymous && !context.path().equals(LOGIN_PATH)) {
             keyed = namespaceOfWriteKey(context, body);
@@ -128,7 +133,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
           return admit(context, HttpRequest.of(request.headers(), body), route, keyed);
         };
     return HttpResponse.of(
-        read(context, request, memory)
+        read(context, request, memory, tenant)
             .whenComplete(
                 (body, failure) -> {
                   if (anonymous && failure instanceof StatusRuntimeException) {
@@ -137,6 +142,12 @@ public final class RestLimit extends SimpleDecoratingHttpService {
                   }
                 })
             .thenApply(context.makeContextAware(arrived)));
+  }
+
+  /** Counts a request once it has arrived, or stalled uploads could take every slot. */
+  private void count(ServiceRequestContext context) {
+    calls.begin();
+    var unused = context.log().whenComplete().thenRun(calls::end);
   }
 
   /**
@@ -197,21 +208,22 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   }
 
   /** Charges a message while it arrives. From then on, the interceptor charges its decoded size. */
-  private HttpResponse serveMessage(ServiceRequestContext context, HttpRequest request) {
+  private HttpResponse serveMessage(
+      ServiceRequestContext context, HttpRequest request, String tenant) {
     RequestMemory memory = new RequestMemory();
-    memory.assignTo(callerTenant(context, /* anonymousRoute= */ false));
     Function<HttpData, HttpResponse> arrived =
         body -> start(context, HttpRequest.of(request.headers(), body));
     return HttpResponse.of(
-        read(context, request, memory)
+        read(context, request, memory, tenant)
             .whenComplete((body, failure) -> memory.release())
             .thenApply(context.makeContextAware(arrived)));
   }
 
   /** The handler of a stream releases each message once it has passed it on. */
-  private HttpResponse serveStream(ServiceRequestContext context, HttpRequest request) {
+  private HttpResponse serveStream(
+      ServiceRequestContext context, HttpRequest request, String tenant) {
     RequestMemory memory = RequestMemory.ofStreamedMessage();
-    memory.assignTo(callerTenant(context, /* anonymousRoute= */ false));
+    memory.assignTo(tenant);
     RequestCharges.set(context, memory);
     var unused = context.log().whenComplete().thenRun(memory::release);
     // A failure of the request itself would reset the stream, without a status.
@@ -222,7 +234,8 @@ public final class RestLimit extends SimpleDecoratingHttpService {
 
   /** Armeria's own aggregation would show a filter the pieces only after the last one. */
   private static CompletableFuture<HttpData> read(
-      ServiceRequestContext context, HttpRequest request, RequestMemory memory) {
+      ServiceRequestContext context, HttpRequest request, RequestMemory memory, String tenant) {
+    memory.assignTo(tenant);
     CompletableFuture<HttpData> whole = new CompletableFuture<>();
     ByteArrayOutputStream body = new ByteArrayOutputStream(0);
     var unused =
@@ -239,7 +252,34 @@ public final class RestLimit extends SimpleDecoratingHttpService {
             .peekError(whole::completeExceptionally)
             .subscribe(context.eventLoop())
             .thenRun(() -> whole.complete(HttpData.wrap(body.toByteArray())));
+    chargeWhileOpen(context, tenant, whole, whole::completeExceptionally);
     return whole;
+  }
+
+  /**
+   * Charges the request itself until {@code end}. Most requests arrive whole within one turn of the
+   * event loop, and are never charged.
+   */
+  private static void chargeWhileOpen(
+      ServiceRequestContext context,
+      String tenant,
+      CompletableFuture<?> end,
+      Consumer<Throwable> reject) {
+    Runnable charge =
+        () -> {
+          if (end.isDone()) {
+            return;
+          }
+          RequestMemory memory = RequestMemory.ofOpenRequest();
+          var unused = end.whenComplete((result, failure) -> memory.release());
+          memory.assignTo(tenant);
+          memory.add(
+              CONTEXT_BYTES
+                  + context.request().headers().stream()
+                      .mapToLong(header -> header.getKey().length() + header.getValue().length())
+                      .sum());
+        };
+    context.eventLoop().withoutContext().execute(() -> Tasks.run(charge, reject));
   }
 
   /**
