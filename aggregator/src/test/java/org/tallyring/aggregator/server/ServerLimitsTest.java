@@ -306,8 +306,13 @@ final class ServerLimitsTest {
     try (Socket upload = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       upload.setSoTimeout(30_000);
       String head =
-          "POST /v1/batch HTTP/1.1\r\nhost: localhost\r\ncontent-length: 100\r\n"
-              + "expect: 100-continue\r\n\r\n";
+          """
+          POST /v1/batch HTTP/1.1\r
+          host: localhost\r
+          content-length: 100\r
+          expect: 100-continue\r
+          \r
+          """;
       upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
       assertThat(upload.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
       // The server sends that response just before it handles the request.
