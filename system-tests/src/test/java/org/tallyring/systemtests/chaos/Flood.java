@@ -30,9 +30,9 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Figures;
 
 /**
- * Sends batches faster and faster until the server sheds them, and then compares the counts. A
- * request that was rejected on admission must count nothing. One whose caller has hung up may have
- * counted in part, and must count once after a retry.
+ * Keeps more and more batches in flight until the server sheds them, and then compares the counts.
+ * A request that was rejected on admission must count nothing. One whose caller has hung up may
+ * have counted in part, and must count once after a retry.
  */
 final class Flood {
   private static final String NAMESPACE = "flood";
@@ -40,6 +40,8 @@ final class Flood {
   private static final int KEYS = 500;
   private static final int INCREMENTS = 100;
   private static final int MIN_SHED = 1_000;
+  private static final int MIN_WINDOW = 64;
+  private static final int PATIENT_MILLIS = 5_000;
   private static final Duration STEP = Duration.ofMillis(50);
 
   private final ClusterApi server;
@@ -49,8 +51,12 @@ final class Flood {
   private final Queue<RecordRequest> inDoubt = new ConcurrentLinkedQueue<>();
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger shed = new AtomicInteger();
-  private int steps;
-  private int shedAtLastStep;
+
+  /**
+   * The calls to keep in flight. It grows with each success, so it follows the server's speed. A
+   * fixed ramp outruns a cold server, and the calls then expire unread instead of being rejected.
+   */
+  private final AtomicInteger window = new AtomicInteger(MIN_WINDOW);
 
   Flood(ClusterApi server, long seed) {
     this.server = server;
@@ -78,11 +84,7 @@ final class Flood {
   }
 
   private boolean sendMore() {
-    // The rate grows whenever the server keeps up, because a server that warms up stops shedding.
-    int shedSoFar = shed.get();
-    steps += shedSoFar == shedAtLastStep ? 1 : 0;
-    shedAtLastStep = shedSoFar;
-    for (int i = 0; i < steps; i++) {
+    for (int free = window.get() - open.get(); free > 0 && shed.get() < MIN_SHED; free--) {
       RecordRequest.Builder request =
           RecordRequest.newBuilder()
               .setNamespace(NAMESPACE)
@@ -102,7 +104,7 @@ final class Flood {
       // Every tenth caller is impatient enough to leave while its batches are on their way.
       send(
           request.build(),
-          random.nextInt(10) == 0 ? 20 + random.nextInt(400) : 5_000,
+          random.nextInt(10) == 0 ? 20 + random.nextInt(400) : PATIENT_MILLIS,
           /* first= */ true);
     }
     return shed.get() >= MIN_SHED;
@@ -125,6 +127,7 @@ final class Flood {
             new StreamObserver<>() {
               @Override
               public void onNext(RecordResponse response) {
+                window.incrementAndGet();
                 request
                     .getIncrementsList()
                     .forEach(each -> expected.merge(each.getKey().toStringUtf8(), 1L, Long::sum));
@@ -139,6 +142,9 @@ final class Flood {
                   shed.incrementAndGet();
                 } else {
                   inDoubt.add(request);
+                  if (timeoutMillis == PATIENT_MILLIS) {
+                    window.updateAndGet(size -> Math.max(MIN_WINDOW, size - 1));
+                  }
                 }
                 open.decrementAndGet();
               }
