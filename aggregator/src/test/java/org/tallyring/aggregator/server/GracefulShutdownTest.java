@@ -94,9 +94,15 @@ final class GracefulShutdownTest {
         Socket upload = new Socket(InetAddress.getLoopbackAddress(), running.aggregator.port())) {
       upload.setSoTimeout((int) TIMEOUT.toMillis());
       String head =
-          "POST /tallyring.v1.TopologyService/GetTopology HTTP/1.1\r\nhost: localhost\r\n"
-              + "content-type: application/grpc-web\r\ncontent-length: 5\r\n"
-              + "connection: close\r\nexpect: 100-continue\r\n\r\n";
+          """
+          POST /tallyring.v1.TopologyService/GetTopology HTTP/1.1\r
+          host: localhost\r
+          content-type: application/grpc-web\r
+          content-length: 5\r
+          connection: close\r
+          expect: 100-continue\r
+          \r
+          """;
       upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
       assertThat(upload.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
       CompletableFuture<Void> closed =
