@@ -131,6 +131,8 @@ public final class OverloadRun implements Callable<Integer> {
   private void measure(
       GeneratedCluster cluster, StubCalls calls, StubCalls other, Duration deadline)
       throws IOException, InterruptedException {
+    // A server may still be reading the expired calls of the last step, and would seem slow.
+    calls.waitingCallers(load, CALLERS, 1);
     double capacity = calls.waitingCallers(load, CALLERS, INTERVAL_SECONDS);
     for (double multiple : times) {
       if (pause && multiple < 1) {
