@@ -92,6 +92,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private final Main main = new Main();
   private final ZooKeeperFiles files;
   private final String quorumHost;
+  private final int startSeconds;
 
   /** ZooKeeper's file for a server that is meant to be empty. It deletes the file at its start. */
   private final Path marker;
@@ -145,7 +146,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
 
     private Duration grace() {
-      boolean starting = System.nanoTime() - createdAt < TimeUnit.SECONDS.toNanos(START_SECONDS);
+      boolean starting = System.nanoTime() - createdAt < TimeUnit.SECONDS.toNanos(startSeconds);
       return starting || inQuorum ? BROKEN_LINK_GRACE : Duration.ZERO;
     }
 
@@ -238,7 +239,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
         if (follower != null) {
           Socket leader = follower.getSocket();
           long age = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdAt);
-          long seconds = Math.max(NEW_LEADER_SECONDS, START_SECONDS - age);
+          long seconds = Math.max(NEW_LEADER_SECONDS, startSeconds - age);
           CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS)
               .execute(() -> shortenTimeout(leader));
         }
@@ -254,9 +255,10 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
   }
 
-  private EnsembleZooKeeper(Path dataDir, String quorumHost) {
+  private EnsembleZooKeeper(Path dataDir, String quorumHost, int startSeconds) {
     files = new ZooKeeperFiles(dataDir);
     this.quorumHost = quorumHost;
+    this.startSeconds = startSeconds;
     marker = dataDir.resolve("initialize");
     hadMarker = Files.exists(marker);
   }
@@ -268,6 +270,10 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    *     be bound
    */
   public static EnsembleZooKeeper start(ZooKeeperSettings settings) throws IOException {
+    return start(settings, START_SECONDS);
+  }
+
+  static EnsembleZooKeeper start(ZooKeeperSettings settings, int startSeconds) throws IOException {
     int id = settings.id();
     String quorumHost = settings.quorumHost().orElseThrow();
     LocalZooKeeper.limitLogPreallocation();
@@ -290,7 +296,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
     claim(settings.dataDir(), id);
     QuorumPeerConfig config = config(settings);
-    EnsembleZooKeeper server = new EnsembleZooKeeper(settings.dataDir(), quorumHost);
+    EnsembleZooKeeper server = new EnsembleZooKeeper(settings.dataDir(), quorumHost, startSeconds);
     ServiceUtils.setSystemExitProcedure(
         code -> server.end(new IOException("ZooKeeper exited with code " + code)));
     new ThreadFactoryBuilder()

@@ -129,6 +129,28 @@ final class EnsembleZooKeeperTest {
   }
 
   @Test
+  void anEstablishedFollowerLeavesAnAvoidedLeaderAfterAGrace() throws IOException {
+    Iterator<Integer> ports = freePorts(9).iterator();
+    List<ZooKeeperPeer> peers = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      peers.add(new ZooKeeperPeer(id, HOST, ports.next(), ports.next()));
+    }
+    List<EnsembleZooKeeper> servers = new ArrayList<>();
+    // Of servers without data, the one with the highest id leads.
+    for (int id = 3; id >= 1; id--) {
+      servers.add(start(id, ports.next(), peers, /* startSeconds= */ 0));
+    }
+    await().until(() -> servers.stream().allMatch(EnsembleZooKeeper::isInQuorum));
+    EnsembleZooKeeper follower = servers.get(2);
+    Stopwatch broken = Stopwatch.createStarted();
+
+    follower.followLinks(Map.of(2, true, 3, false));
+
+    await("the follower to leave").until(() -> !follower.isInQuorum());
+    assertThat(broken.elapsed()).isGreaterThanOrEqualTo(Duration.ofSeconds(2));
+  }
+
+  @Test
   void aNewLeaderResignsWhenItsVoterHasBegunAnotherElection() throws IOException {
     Ensemble ensemble = new Ensemble(3);
     Counter resignations = ServerMetrics.getMetrics().QUIT_LEADING_DUE_TO_DISLOYAL_VOTER;
@@ -171,6 +193,11 @@ final class EnsembleZooKeeperTest {
   }
 
   private EnsembleZooKeeper start(int id, int port, List<ZooKeeperPeer> peers) throws IOException {
+    return start(id, port, peers, /* startSeconds= */ 60);
+  }
+
+  private EnsembleZooKeeper start(int id, int port, List<ZooKeeperPeer> peers, int startSeconds)
+      throws IOException {
     EnsembleZooKeeper server =
         EnsembleZooKeeper.start(
             new ZooKeeperSettings(
@@ -183,7 +210,8 @@ final class EnsembleZooKeeperTest {
                 id,
                 peers,
                 ZooKeeperPort.PLAIN,
-                QuorumTls.PLAIN));
+                QuorumTls.PLAIN),
+            startSeconds);
     closer.register(server::close);
     return server;
   }
