@@ -11,6 +11,7 @@ import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import java.util.function.Consumer;
 
 /**
@@ -67,6 +68,13 @@ public final class ProtocolSetup extends ChannelInboundHandlerAdapter {
       pipeline.addAfter(http1.name(), null, new IgnoredUpgrade());
     } else if (http2 != null) {
       resetAfterEarlyResponses(http2);
+      // The responses of one turn share a system call. Armeria merges them only during a read.
+      pipeline.addBefore(
+          http2.name(),
+          null,
+          new FlushConsolidationHandler(
+              FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES,
+              /* consolidateWhenNoReadInProgress= */ true));
       onHttp2.accept(context.channel());
     }
     context.fireChannelRead(bytes);
