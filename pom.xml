@@ -44,23 +44,22 @@
   </modules>
 
   <properties>
-    <java.version>17</java.version>
-    <maven.compiler.release>${java.version}</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Fixed, so that two builds of the same sources give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- BOMs -->
-    <netty.version>4.2.21.Final</netty.version>
-    <grpc.version>1.85.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <!-- Held until a later release has been tested with its gRPC, Protobuf and Prometheus modules. -->
     <armeria.version>1.35.0</armeria.version>
-    <!-- Held at JUnit 5: jqwik, curator-test and armeria-junit5 are written for its platform. -->
-    <junit.version>5.14.4</junit.version>
+    <junit.version>6.1.3</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <jackson.version>2.23.0</jackson.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <jackson.version>2.23.1</jackson.version>
 
     <!--
       The oldest Protobuf that an application may have. The manual, RequiredLibraries and the tests' Platform state it too.
@@ -75,120 +74,112 @@
     <avro.version>1.12.2</avro.version>
     <!-- Not 4.18.0, in which reads can deadlock a bookie. -->
     <bookkeeper.version>4.18.2</bookkeeper.version>
-    <zookeeper.version>3.9.6</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <servlet-api.version>4.0.1</servlet-api.version>
     <curator.version>5.9.0</curator.version>
     <!-- Parses JWTs and their signing keys. -->
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <!-- Issues certificates, which the JDK cannot. -->
     <bouncycastle.version>1.87</bouncycastle.version>
     <!-- Armeria and AssertJ ask for different versions. -->
-    <byte-buddy.version>1.18.3</byte-buddy.version>
+    <byte-buddy.version>1.18.18</byte-buddy.version>
     <caffeine.version>3.3.1</caffeine.version>
-    <common-protos.version>2.81.0</common-protos.version>
+    <common-protos.version>2.85.0</common-protos.version>
     <!-- Unpacks zip, bzip2, xz and zstd; the next two do the work for xz and zstd. -->
     <commons-compress.version>1.28.0</commons-compress.version>
-    <xz.version>1.12</xz.version>
-    <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <xz.version>1.13</xz.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <!-- Writes and decodes Parquet files. Held at 0.5.0 until a newer one has been tried without Hadoop, see below. -->
     <carpet.version>0.5.0</carpet.version>
     <commons-csv.version>1.14.1</commons-csv.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <commons-lang3.version>3.20.0</commons-lang3.version>
-    <commons-logging.version>1.3.6</commons-logging.version>
+    <commons-lang3.version>3.22.0</commons-lang3.version>
+    <commons-logging.version>1.4.0</commons-logging.version>
     <!-- The one that BookKeeper's configuration brings. -->
     <commons-text.version>1.15.0</commons-text.version>
-    <!-- Held at 6.2.0, class files of Java 8: those of 9.x are of Java 25. -->
-    <datasketches.version>6.2.0</datasketches.version>
+    <datasketches.version>9.1.0</datasketches.version>
     <!-- The version that BookKeeper uses. -->
     <hppc.version>0.9.1</hppc.version>
-    <error-prone-annotations.version>2.52.0</error-prone-annotations.version>
+    <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
     <!-- Reads workbooks as a stream: a sheet of a million rows takes no more memory than one of ten. -->
-    <fastexcel.version>0.19.0</fastexcel.version>
+    <fastexcel.version>0.20.2</fastexcel.version>
     <guava.version>33.8.0-jre</guava.version>
-    <!-- Of the release that carpet-record names. -->
-    <hadoop.version>3.4.1</hadoop.version>
-    <hash4j.version>0.31.0</hash4j.version>
+    <hadoop.version>3.5.0</hadoop.version>
+    <hash4j.version>0.32.0</hash4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Supports brokers from 2.1 on. -->
     <kafka.version>4.4.0</kafka.version>
     <!-- Reads log lines by the server's own format line. -->
     <httpdlog-parser.version>5.11.0</httpdlog-parser.version>
     <!-- Compresses the counts in history files, so its output is part of the storage format. -->
-    <javafastpfor.version>0.1.12</javafastpfor.version>
+    <javafastpfor.version>0.3.14</javafastpfor.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.6.6</logback.version>
-    <metrics-core.version>4.2.30</metrics-core.version>
+    <logback.version>1.6.10</logback.version>
+    <metrics-core.version>4.2.40</metrics-core.version>
     <parquet.version>1.18.2</parquet.version>
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <!-- Supports servers from 9.1 on. -->
     <postgresql.version>42.7.15</postgresql.version>
-    <prometheus-exposition.version>1.7.0</prometheus-exposition.version>
+    <prometheus-exposition.version>1.10.0</prometheus-exposition.version>
     <!-- Held at 3.5.x: what is compiled against it runs with Spring Boot 4 as well. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- For its health classes, which have other names in Spring Boot 3. -->
-    <spring-boot-health.version>4.2.0</spring-boot-health.version>
-    <snappy.version>1.1.10.12</snappy.version>
-    <preact.version>10.26.4</preact.version>
+    <spring-boot-health.version>4.2.1</spring-boot-health.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
-    <!-- What Armeria is built with. -->
-    <brotli4j.version>1.20.0</brotli4j.version>
+    <brotli4j.version>1.24.0</brotli4j.version>
     <!-- Recognizes crawlers by the rules of uap-core that it bundles. -->
     <uap-java.version>1.6.1</uap-java.version>
     <!-- Loads the rules of uap-java. Tests read the compose file with it, since Jackson knows no anchors. -->
     <snakeyaml.version>2.7</snakeyaml.version>
 
     <!-- Tests and benchmarks -->
-    <archunit.version>1.5.0</archunit.version>
-    <debezium.version>3.7.1.Final</debezium.version>
+    <archunit.version>1.5.1</archunit.version>
+    <debezium.version>3.8.0.Final</debezium.version>
     <!-- Reads Parquet, CSV and JSON: files that we write are read by another program's code. -->
     <duckdb.version>2.0.0.1</duckdb.version>
     <!-- Helm's own code, for tests that render the chart. -->
     <helm-java.version>0.0.21</helm-java.version>
     <jedis.version>8.0.2</jedis.version>
-    <kubernetes-model.version>7.5.2</kubernetes-model.version>
+    <kubernetes-model.version>8.0.0</kubernetes-model.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <!-- Held at 1.9: later releases write a notice that is unrelated to the tests into their output. -->
     <jqwik.version>1.9.3</jqwik.version>
     <axe-playwright.version>4.11.3</axe-playwright.version>
-    <!-- The one that axe-playwright is written for. -->
-    <playwright.version>1.58.0</playwright.version>
+    <playwright.version>1.64.0</playwright.version>
 
     <!-- Checks -->
-    <!-- Held at 2.42.0: from 2.43.0 on Error Prone itself needs JDK 21. -->
-    <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <!-- Held at 1.28.0: the newest that Spotless accepts on a JVM 17. -->
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- Maven plug-ins -->
-    <build-helper-maven-plugin.version>3.6.1</build-helper-maven-plugin.version>
+    <build-helper-maven-plugin.version>3.9.1</build-helper-maven-plugin.version>
     <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
-    <!-- Held at 3.6.4: newer ones need Maven 3.9. -->
-    <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
-    <jdeb.version>1.14</jdeb.version>
+    <exec-maven-plugin.version>3.8.0</exec-maven-plugin.version>
+    <jdeb.version>1.15</jdeb.version>
     <!-- Builds images without a container engine. -->
-    <jib-maven-plugin.version>3.5.2</jib-maven-plugin.version>
-    <!-- Held at 2.7.1: newer ones need Maven 3.9. -->
-    <license-maven-plugin.version>2.7.1</license-maven-plugin.version>
+    <jib-maven-plugin.version>3.5.4</jib-maven-plugin.version>
+    <license-maven-plugin.version>2.10.0</license-maven-plugin.version>
     <maven-assembly-plugin.version>3.8.0</maven-assembly-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
-    <maven-deploy-plugin.version>3.1.4</maven-deploy-plugin.version>
-    <maven-enforcer-plugin.version>3.7.0</maven-enforcer-plugin.version>
-    <maven-install-plugin.version>3.1.4</maven-install-plugin.version>
+    <maven-deploy-plugin.version>3.2.0</maven-deploy-plugin.version>
+    <maven-enforcer-plugin.version>3.8.0</maven-enforcer-plugin.version>
+    <maven-install-plugin.version>3.2.0</maven-install-plugin.version>
     <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
     <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
     <maven-shade-plugin.version>3.6.2</maven-shade-plugin.version>
-    <maven-source-plugin.version>3.4.0</maven-source-plugin.version>
+    <maven-source-plugin.version>3.5.0</maven-source-plugin.version>
     <!-- surefire and failsafe: one code base, one version -->
-    <maven-surefire.version>3.6.1</maven-surefire.version>
-    <!-- Held at 3.10.3: 4.x and 5.x need Maven 3.9. -->
-    <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
-    <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
+    <maven-surefire.version>3.7.0</maven-surefire.version>
+    <protobuf-maven-plugin.version>5.1.12</protobuf-maven-plugin.version>
+    <spotless-maven-plugin.version>3.12.0</spotless-maven-plugin.version>
 
     <!--
       When the archive and the jars with embedded libraries are built. A plain `mvn verify` ends before this phase, and
@@ -1279,10 +1270,10 @@
               <configuration>
                 <rules>
                   <requireJavaVersion>
-                    <version>[17,)</version>
+                    <version>[25,)</version>
                   </requireJavaVersion>
                   <requireMavenVersion>
-                    <version>[3.8.6,)</version>
+                    <version>[3.10,)</version>
                   </requireMavenVersion>
                 </rules>
               </configuration>
@@ -1613,16 +1604,6 @@
           </plugins>
         </pluginManagement>
       </build>
-    </profile>
-    <profile>
-      <!-- google-java-format 1.28.0 cannot format on JDK 25, and newer ones need Spotless on a newer JVM than 17. -->
-      <id>no-format-check-on-newer-jdk</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
     </profile>
   </profiles>
 </project>

@@ -97,11 +97,6 @@
     </dependency>
 
     <dependency>
-      <groupId>com.linecorp.armeria</groupId>
-      <artifactId>armeria-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-inprocess</artifactId>
       <scope>test</scope>

@@ -59,6 +59,7 @@
   </dependencies>
 
   <build>
+    <finalName>benchmarks</finalName>
     <plugins>
       <plugin>
         <!-- The class path of benchmarks/run. -->
@@ -66,7 +67,6 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <outputDirectory>${project.build.directory}/benchmarks</outputDirectory>
-          <finalName>benchmarks</finalName>
           <archive>
             <manifest>
               <addClasspath>true</addClasspath>

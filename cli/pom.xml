@@ -135,6 +135,7 @@
   </dependencies>
 
   <build>
+    <finalName>tally</finalName>
     <plugins>
       <plugin>
         <!-- After a dependency upgrade, the archive would otherwise ship the replaced jar too. -->
@@ -167,7 +168,6 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <outputDirectory>${project.build.directory}/tallyring</outputDirectory>
-          <finalName>tally</finalName>
           <archive>
             <manifest>
               <mainClass>org.tallyring.cli.Tally</mainClass>
@@ -192,9 +192,8 @@
               <goal>jar</goal>
             </goals>
             <configuration>
-              <classifier>questions</classifier>
+              <classifier>queries</classifier>
               <outputDirectory>${project.build.directory}/tallyring/lib</outputDirectory>
-              <finalName>${project.artifactId}-${project.version}</finalName>
               <archive>
                 <manifest>
                   <addClasspath>false</addClasspath>

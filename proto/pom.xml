@@ -81,7 +81,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.minimum}</protocVersion>
+          <protoc>${protobuf.minimum}</protoc>
         </configuration>
         <executions>
           <!-- Two executions: one that writes descriptors cannot be incremental, and every build would recompile all Java. -->
@@ -91,13 +91,13 @@
               <goal>generate</goal>
             </goals>
             <configuration>
-              <binaryMavenPlugins>
-                <binaryMavenPlugin>
+              <plugins>
+                <plugin kind="binary-maven">
                   <groupId>io.grpc</groupId>
                   <artifactId>protoc-gen-grpc-java</artifactId>
                   <version>${grpc-generator.version}</version>
-                </binaryMavenPlugin>
-              </binaryMavenPlugins>
+                </plugin>
+              </plugins>
             </configuration>
           </execution>
           <execution>

@@ -67,7 +67,6 @@
               <acceptPomPackaging>true</acceptPomPackaging>
               <includedScopes>compile,runtime</includedScopes>
               <excludedGroups>org.tallyring</excludedGroups>
-              <overrideUrl>${project.baseUri}src/license/overrides.properties</overrideUrl>
               <failOnMissing>true</failOnMissing>
               <!-- Otherwise only a change to this module's POM would renew the list. -->
               <force>true</force>

@@ -250,8 +250,8 @@
       <!-- The image for users. It downloads its base image, so it runs only in this profile. -->
       <id>images</id>
       <properties>
-        <!-- The newest update of Java 17 when it was chosen. The digest, so that it stays the same to the last byte. -->
-        <image.base>eclipse-temurin:17.0.21.1_2-jre-noble@sha256:a9fc3bded7efe95fe0c06f3f5d7e5beea947925f729b71b61e39e0b9ddd4d7e3</image.base>
+        <!-- The newest update of Java 25 when it was chosen. The digest, so that it stays the same to the last byte. -->
+        <image.base>eclipse-temurin:25.0.5.1_2-jre-noble@sha256:2ec98aa522c472deadfd2b7c5b39bca680e33ef522a53a72f10789bdf89a6bb5</image.base>
         <image.phase>package</image.phase>
       </properties>
     </profile>

@@ -62,7 +62,7 @@
         <!-- There is nothing to format here, but `mvn spotless:apply` wants to find it in each module. -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
       </plugin>
     </plugins>
   </build>

@@ -83,7 +83,7 @@ final class CliReference {
       | `TALLY_AUTH_CALLERS` | The default of `--file` in `tally token`. |
       | `TALLY_` and a setting | A [server setting](configuration.md): `TALLY_SHARD_PORT` is `shard.port`. |
       | `PGUSER`, `PGPASSWORD`, `PGSSLMODE`, … | The libpq variables, for `tally export --format postgres`. |
-      | `JAVA_HOME` | The Java installation, 17 or later. Default: the `java` in `PATH`. |
+      | `JAVA_HOME` | The Java installation, 25 or later. Default: the `java` in `PATH`. |
       | `TALLY_HEAP` | The maximum heap size, such as `512m` or `4g`. The other JVM flags stay. |
       | `TALLY_JAVA_OPTS` | JVM flags that replace the launcher's heap, GC and JIT flags. |
       | `TALLY_CONTAINER` | Set in the image: a server's heap is a share of the container's memory limit, and `standalone --secure` listens on all addresses. |

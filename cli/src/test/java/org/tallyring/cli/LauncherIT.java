@@ -44,7 +44,7 @@ final class LauncherIT {
   @Test
   void outputEndsWithoutWaitingForTheBackgroundClassDataDump() throws Exception {
     assertThat(write("java/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
-    write("java/release", "JAVA_VERSION=\"17.0.1\"\n");
+    write("java/release", "JAVA_VERSION=\"25.0.1\"\n");
     write("tally.jar", "");
     write("lib/any.jar", "");
     String script = Files.readString(Path.of("../deploy/bin/tally"));
@@ -99,15 +99,17 @@ final class LauncherIT {
   }
 
   @Test
-  void eachJavaVersionGetsOnlyTheFlagsThatItSupports() throws Exception {
-    String sampling = "-XX:PerfDataSamplingInterval";
+  void rejectsAnOlderJavaAndGivesANewerOneOnlyTheFlagsThatItSupports() throws Exception {
     String unsafe = "--sun-misc-unsafe-memory-access=allow";
-    assertThat(launchShard("17.0.1", "TALLY_HEAP", "1g")).contains(sampling).doesNotContain(unsafe);
-    assertThat(launchShard("25", "TALLY_HEAP", "1g")).contains(unsafe).doesNotContain(sampling);
+    assertThat(launchShard("24.0.2", "TALLY_HEAP", "1g"))
+        .startsWith("tally: java: 24.0.2 in ")
+        .endsWith("(expected: 25 or later; set JAVA_HOME to one)\n");
+    assertThat(launchShard("25", "TALLY_HEAP", "1g")).contains(unsafe);
+    assertThat(launchShard("26", "TALLY_HEAP", "1g")).contains("-jar").doesNotContain(unsafe);
   }
 
   private String launchShard(String variable, String value) throws Exception {
-    return launchShard("17.0.1", variable, value);
+    return launchShard("25.0.1", variable, value);
   }
 
   /** The output of the launcher, with a JVM that prints its arguments. */

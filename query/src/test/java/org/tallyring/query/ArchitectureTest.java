@@ -20,7 +20,6 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import org.tallyring.query.scan.SketchBytes;
 
 /** The query model is pure: its callers pass in the time and the counts. */
 @AnalyzeClasses(
@@ -31,9 +30,6 @@ final class ArchitectureTest {
   @ArchTest
   static final ArchRule NO_INPUT_OR_OUTPUT =
       noClasses()
-          .that()
-          // It sets a system property while it initializes a library.
-          .doNotBelongToAnyOf(SketchBytes.class)
           .should(
               dependOnClassesThat(
                   resideInAnyPackage(

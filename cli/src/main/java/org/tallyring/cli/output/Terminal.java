@@ -1,7 +1,7 @@
 package org.tallyring.cli.output;
 
 /**
- * Which output streams are terminals. Java 17 can only tell whether standard input and output both
+ * Which output streams are terminals. Java can only tell whether standard input and output both
  * are, so the launcher tests each stream and sets two system properties.
  *
  * @param out whether standard output is a terminal

@@ -4,7 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.util.OptionalLong;
 import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.hll.TgtHllType;
-import org.apache.datasketches.hll.Union;
+import org.apache.datasketches.hll.HllUnion;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.Sum;
@@ -22,7 +22,7 @@ public final class Aggregate {
 
   private long count;
   private long wraps;
-  private @Nullable Union users;
+  private @Nullable HllUnion users;
   private boolean none;
   private @Nullable ValueChoice choice;
 
@@ -36,7 +36,7 @@ public final class Aggregate {
 
   void add(HllSketch sketch) {
     if (users == null) {
-      users = new Union(sketch.getLgConfigK());
+      users = new HllUnion(sketch.getLgConfigK());
     }
     users.update(sketch);
   }
@@ -58,7 +58,7 @@ public final class Aggregate {
       offer(sum.getValue().getRule(), sum.getValue().getValue(), sum.getValue().getTimeMillis());
     }
     if (!sum.getUsers().isEmpty()) {
-      add(SketchBytes.read(sum.getUsers().toByteArray()));
+      add(HllSketch.heapify(sum.getUsers().toByteArray()));
     }
   }
 
@@ -73,7 +73,7 @@ public final class Aggregate {
     }
     if (users != null) {
       sum.setUsers(
-          UnsafeByteOperations.unsafeWrap(SketchBytes.compact(users.getResult(TgtHllType.HLL_8))));
+          UnsafeByteOperations.unsafeWrap(users.getResult(TgtHllType.HLL_8).toCompactByteArray()));
     }
     return sum.build();
   }
@@ -102,6 +102,6 @@ public final class Aggregate {
             + (sum.getUsers().isEmpty()
                 ? 0
                 : Math.round(
-                    SketchBytes.read(sum.getUsers().toByteArray()).getCompositeEstimate())));
+                    HllSketch.heapify(sum.getUsers().toByteArray()).getCompositeEstimate())));
   }
 }

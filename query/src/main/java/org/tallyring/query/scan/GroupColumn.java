@@ -8,7 +8,7 @@ import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.hll.TgtHllType;
-import org.apache.datasketches.hll.Union;
+import org.apache.datasketches.hll.HllUnion;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.internal.v1.ValueRule;
@@ -32,7 +32,7 @@ final class GroupColumn {
   }
 
   /** Unites a key's sketches as they arrive, so that a scan does not retain what it reads. */
-  private record UnitedUsers(Union union) implements Users {
+  private record UnitedUsers(HllUnion union) implements Users {
 
     static Users of(Users earlier, Users next) {
       HllSketch sketch = next.sketch();
@@ -40,7 +40,7 @@ final class GroupColumn {
         united.union.update(sketch);
         return united;
       }
-      Union union = new Union(sketch.getLgConfigK());
+      HllUnion union = new HllUnion(sketch.getLgConfigK());
       union.update(earlier.sketch());
       union.update(sketch);
       return new UnitedUsers(union);

@@ -50,16 +50,18 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
 
   @Override
   ClientCnxn createConnection(
-      String chroot,
       HostProvider hosts,
       int sessionTimeout,
+      long newSessionTimeout,
       ZKClientConfig config,
       Watcher events,
       ClientCnxnSocket socket,
+      long sessionId,
+      byte[] password,
       boolean readOnly)
       throws IOException {
     firstSelector = new ServerSelector(hosts);
-    return new ClientCnxn(chroot, firstSelector, sessionTimeout, config, events, socket, readOnly);
+    return new ClientCnxn(firstSelector, sessionTimeout, newSessionTimeout, config, events, socket, sessionId, password, readOnly);
   }
 
   /**

@@ -7,7 +7,6 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.apache.datasketches.hash.MurmurHash3;
 import org.apache.datasketches.hll.HllSketch;
-import org.tallyring.query.scan.SketchBytes;
 import org.tallyring.query.scan.Users;
 
 /**
@@ -87,7 +86,7 @@ record PackedUsers(int log2Registers, ByteString bytes) implements Users {
 
   @Override
   public HllSketch sketch() {
-    return SketchBytes.read(unpack());
+    return HllSketch.heapify(unpack());
   }
 
   private byte[] unpack() {

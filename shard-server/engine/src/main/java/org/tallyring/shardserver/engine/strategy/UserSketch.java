@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.hll.TgtHllType;
-import org.apache.datasketches.hll.Union;
-import org.tallyring.query.scan.SketchBytes;
+import org.apache.datasketches.hll.HllUnion;
 import org.tallyring.query.scan.Users;
 
 /**
@@ -71,7 +70,7 @@ final class UserSketch implements Users {
     if (sketches.size() == 1) {
       return sketches.get(0).users();
     }
-    Union union = new Union(log2Registers);
+    HllUnion union = new HllUnion(log2Registers);
     sketches.forEach(each -> union.update(each.sketch()));
     // Unlike the default estimator, this one does not depend on the order of the sketches.
     return Math.round(union.getCompositeEstimate());
@@ -83,7 +82,7 @@ final class UserSketch implements Users {
   }
 
   ByteString toBytes() {
-    return ByteString.copyFrom(SketchBytes.updatable(sketch));
+    return ByteString.copyFrom(sketch.toUpdatableByteArray());
   }
 
   /**
@@ -93,7 +92,7 @@ final class UserSketch implements Users {
    */
   static UserSketch fromBytes(ByteString bytes) {
     try {
-      return new UserSketch(SketchBytes.read(bytes.toByteArray()));
+      return new UserSketch(HllSketch.heapify(bytes.toByteArray()));
     } catch (RuntimeException damaged) {
       throw new IllegalArgumentException("cannot decode a distinct-user sketch", damaged);
     }
