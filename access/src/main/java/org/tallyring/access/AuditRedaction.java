@@ -20,21 +20,20 @@ final class AuditRedaction {
     Message.Builder redacted = message.toBuilder();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (isSecret(field)) {
-                removed.add(value.toString());
-                redacted.clearField(field);
-              } else if (value instanceof Message nested) {
-                redacted.setField(field, of(nested));
-              } else if (value instanceof List<?> elements && !field.isMapField()) {
-                for (int i = 0; i < elements.size(); i++) {
-                  if (elements.get(i) instanceof Message element) {
-                    redacted.setRepeatedField(field, i, of(element));
-                  }
-                }
+        .forEach((field, value) -> {
+          if (isSecret(field)) {
+            removed.add(value.toString());
+            redacted.clearField(field);
+          } else if (value instanceof Message nested) {
+            redacted.setField(field, of(nested));
+          } else if (value instanceof List<?> elements && !field.isMapField()) {
+            for (int i = 0; i < elements.size(); i++) {
+              if (elements.get(i) instanceof Message element) {
+                redacted.setRepeatedField(field, i, of(element));
               }
-            });
+            }
+          }
+        });
     return redacted.build();
   }
 

@@ -169,12 +169,11 @@ public final class Authenticator {
         authorization == null ? ofCertificate(connection) : ofToken(authorization);
     return caller
         .filter(this::isUnexpired)
-        .orElseThrow(
-            () ->
-                unauthenticated(
-                    authorization == null
-                        ? "authentication failed: no token; send the header Authorization: Bearer TOKEN"
-                        : "authentication failed: the token is invalid or has expired"));
+        .orElseThrow(() ->
+            unauthenticated(
+                authorization == null
+                    ? "authentication failed: no token; send the header Authorization: Bearer TOKEN"
+                    : "authentication failed: the token is invalid or has expired"));
   }
 
   /**
@@ -185,11 +184,10 @@ public final class Authenticator {
         presented
             .token()
             .map(token -> ofToken(BEARER + token))
-            .orElseGet(
-                () ->
-                    certificates == null
-                        ? Optional.empty()
-                        : certificates.own().flatMap(this::ofCertificate));
+            .orElseGet(() ->
+                certificates == null
+                    ? Optional.empty()
+                    : certificates.own().flatMap(this::ofCertificate));
     return isOpen() || caller.filter(Caller::isPeer).isPresent();
   }
 

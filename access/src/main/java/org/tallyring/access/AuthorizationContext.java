@@ -113,14 +113,13 @@ public final class AuthorizationContext {
    * @return stops the checks; run it when the call ends
    */
   public Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
-    return authenticator.afterEachReload(
-        () -> {
-          try {
-            renew();
-          } catch (StatusRuntimeException denied) {
-            revoked.accept(denied);
-          }
-        });
+    return authenticator.afterEachReload(() -> {
+      try {
+        renew();
+      } catch (StatusRuntimeException denied) {
+        revoked.accept(denied);
+      }
+    });
   }
 
   private void requireCluster() {

@@ -233,22 +233,21 @@ final class RpcPermissionsTest {
       ServerServiceDefinition.Builder definition, MethodDescriptor<Q, R> method) {
     R nothing = prototype(method.getResponseMarshaller());
     ServerCallHandler<Q, R> handler =
-        ServerCalls.asyncBidiStreamingCall(
-            answers ->
-                new StreamObserver<Q>() {
-                  @Override
-                  public void onNext(Q request) {
-                    answers.onNext(nothing);
-                  }
+        ServerCalls.asyncBidiStreamingCall(answers ->
+            new StreamObserver<Q>() {
+              @Override
+              public void onNext(Q request) {
+                answers.onNext(nothing);
+              }
 
-                  @Override
-                  public void onError(Throwable failure) {}
+              @Override
+              public void onError(Throwable failure) {}
 
-                  @Override
-                  public void onCompleted() {
-                    answers.onCompleted();
-                  }
-                });
+              @Override
+              public void onCompleted() {
+                answers.onCompleted();
+              }
+            });
     definition.addMethod(method, handler);
   }
 
@@ -313,34 +312,32 @@ final class RpcPermissionsTest {
     for (ServiceDescriptor service : services()) {
       for (MethodDescriptor<?, ?> method : service.getMethods()) {
         String name = method.getFullMethodName().replaceFirst("^tallyring\\..*v1\\.", "");
-        tokens.forEach(
-            (who, token) -> {
-              Status status = call(method, token);
-              if (UNKNOWN.contains(who)) {
-                assertThat(status.getCode())
-                    .as("%s by %s", name, who)
-                    .isEqualTo(Status.Code.UNAUTHENTICATED);
-              } else if (status.isOk()) {
-                permitted.computeIfAbsent(name, none -> new ArrayList<>()).add(who);
-              } else {
-                assertThat(status.getCode())
-                    .as("%s by %s", name, who)
-                    .isEqualTo(Status.Code.PERMISSION_DENIED);
-              }
-            });
+        tokens.forEach((who, token) -> {
+          Status status = call(method, token);
+          if (UNKNOWN.contains(who)) {
+            assertThat(status.getCode())
+                .as("%s by %s", name, who)
+                .isEqualTo(Status.Code.UNAUTHENTICATED);
+          } else if (status.isOk()) {
+            permitted.computeIfAbsent(name, none -> new ArrayList<>()).add(who);
+          } else {
+            assertThat(status.getCode())
+                .as("%s by %s", name, who)
+                .isEqualTo(Status.Code.PERMISSION_DENIED);
+          }
+        });
       }
     }
     StringBuilder table = new StringBuilder();
-    permitted.forEach(
-        (method, callers) ->
-            table
-                .append(method)
-                .append(": ")
-                .append(
-                    callers.size() == tokens.size() - UNKNOWN.size()
-                        ? "everybody who is known"
-                        : String.join(" ", callers))
-                .append('\n'));
+    permitted.forEach((method, callers) ->
+        table
+            .append(method)
+            .append(": ")
+            .append(
+                callers.size() == tokens.size() - UNKNOWN.size()
+                    ? "everybody who is known"
+                    : String.join(" ", callers))
+            .append('\n'));
     assertThat(table.toString()).isEqualTo(PERMITTED);
   }
 }

@@ -112,11 +112,10 @@ final class ShardInterceptorsTest {
 
     assertThat(audit)
         .hasSize(2)
-        .allSatisfy(
-            line ->
-                assertThat(line)
-                    .contains("\"chat\"")
-                    .doesNotContain("hooks.example", "not valid", "whsec"));
+        .allSatisfy(line ->
+            assertThat(line)
+                .contains("\"chat\"")
+                .doesNotContain("hooks.example", "not valid", "whsec"));
   }
 
   @Test

@@ -81,11 +81,9 @@ final class ArchivedShop implements AutoCloseable {
             new SimpleMeterRegistry());
     channel = ManagedChannelBuilder.forAddress("127.0.0.1", shard.port()).usePlaintext().build();
     await()
-        .until(
-            () ->
-                coordination.watch().view().format() == format
-                    && coordination.watch().view().ranges().stream()
-                        .allMatch(RangeRecord::getServing));
+        .until(() ->
+            coordination.watch().view().format() == format
+                && coordination.watch().view().ranges().stream().allMatch(RangeRecord::getServing));
   }
 
   void shiftClock(Duration error) {

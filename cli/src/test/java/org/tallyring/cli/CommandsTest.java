@@ -163,11 +163,11 @@ final class CommandsTest {
         .queries()
         .respond(
             """
-        namespace: "default" metric: "clicks" dimensions { kind: KIND_TIME }
-        label { window: WINDOW_HOUR start_time { seconds: 1341381600 } end_time { seconds: 1341388800 }
-          as_of_time { seconds: 1000000000 } exact: true ranges_total: 2 ranges_included: 2 }
-        total { rows { start_time { seconds: 1341381600 } count: 4 } rows { start_time { seconds: 1341385200 } count: 0 } }
-        """);
+            namespace: "default" metric: "clicks" dimensions { kind: KIND_TIME }
+            label { window: WINDOW_HOUR start_time { seconds: 1341381600 } end_time { seconds: 1341388800 }
+              as_of_time { seconds: 1000000000 } exact: true ranges_total: 2 ranges_included: 2 }
+            total { rows { start_time { seconds: 1341381600 } count: 4 } rows { start_time { seconds: 1341385200 } count: 0 } }
+            """);
     String[] series = {
       "series", "a", "--step", "hour", "--start", "2012-07-04T06:00", "--end", "2012-07-04T08"
     };
@@ -249,13 +249,12 @@ final class CommandsTest {
   @Test
   void namespacesAreCreatedListedDescribedAndDeleted() {
     assertThat(run("namespace", "create", "shop", "--metrics", "views,buys", "--lateness", "5m"))
-        .satisfies(
-            outcome ->
-                assertThat(outcome.outLines())
-                    .containsExactly(
-                        "NAME  METRICS     LATENESS  RETENTION                     EVENT ID"
-                            + " HORIZON",
-                        "shop  views,buys  5m        " + DEFAULT_RETENTION + "  1h"));
+        .satisfies(outcome ->
+            assertThat(outcome.outLines())
+                .containsExactly(
+                    "NAME  METRICS     LATENESS  RETENTION                     EVENT ID"
+                        + " HORIZON",
+                    "shop  views,buys  5m        " + DEFAULT_RETENTION + "  1h"));
     assertThat(run("namespace", "create", "shop").exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(run("metric", "create", "carts", "--namespace", "shop").exitCode()).isZero();
     assertThat(run("namespace", "list", "--output", "tsv").out())

@@ -88,10 +88,9 @@ final class EnsembleTest {
       // The other server still believes that it can do without the third.
       servers.get(leader).close();
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThat(List.of(mode(ports.get(1 - leader)), mode(ports.get(2))))
-                      .containsExactlyInAnyOrder("follower", "leader"));
+          .untilAsserted(() ->
+              assertThat(List.of(mode(ports.get(1 - leader)), mode(ports.get(2))))
+                  .containsExactlyInAnyOrder("follower", "leader"));
     } finally {
       servers.forEach(EnsembleZooKeeper::close);
     }
@@ -99,10 +98,9 @@ final class EnsembleTest {
 
   private static void awaitModes(List<Integer> ports, String... modes) {
     Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThat(ports.stream().limit(modes.length).map(EnsembleTest::mode))
-                    .containsExactly(modes));
+        .untilAsserted(() ->
+            assertThat(ports.stream().limit(modes.length).map(EnsembleTest::mode))
+                .containsExactly(modes));
   }
 
   /** Empty if the server is not in a quorum. */
@@ -173,20 +171,19 @@ final class EnsembleTest {
     List<Integer> ports = freePorts(3);
     List<ZooKeeperPeer> peers = List.of(new ZooKeeperPeer(1, HOST, ports.get(1), ports.get(2)));
 
-    assertThatThrownBy(
-            () ->
-                EnsembleZooKeeper.start(
-                    new ZooKeeperSettings(
-                        directory,
-                        Optional.empty(),
-                        HOST,
-                        Optional.of(HOST),
-                        ports.get(0),
-                        TICK_MILLIS,
-                        1,
-                        peers,
-                        ZooKeeperPort.PLAIN,
-                        QuorumTls.PLAIN)))
+    assertThatThrownBy(() ->
+            EnsembleZooKeeper.start(
+                new ZooKeeperSettings(
+                    directory,
+                    Optional.empty(),
+                    HOST,
+                    Optional.of(HOST),
+                    ports.get(0),
+                    TICK_MILLIS,
+                    1,
+                    peers,
+                    ZooKeeperPort.PLAIN,
+                    QuorumTls.PLAIN)))
         .hasMessage(
             directory
                 + " holds the data of server 2, not of server 1; check zookeeper.id and zookeeper.data-dir");
@@ -198,20 +195,19 @@ final class EnsembleTest {
       int port = taken.getLocalPort();
       List<ZooKeeperPeer> peers = List.of(new ZooKeeperPeer(1, HOST, port, port + 1));
 
-      assertThatThrownBy(
-              () ->
-                  EnsembleZooKeeper.start(
-                      new ZooKeeperSettings(
-                          directory,
-                          Optional.empty(),
-                          HOST,
-                          Optional.of(HOST),
-                          port,
-                          TICK_MILLIS,
-                          1,
-                          peers,
-                          ZooKeeperPort.PLAIN,
-                          QuorumTls.PLAIN)))
+      assertThatThrownBy(() ->
+              EnsembleZooKeeper.start(
+                  new ZooKeeperSettings(
+                      directory,
+                      Optional.empty(),
+                      HOST,
+                      Optional.of(HOST),
+                      port,
+                      TICK_MILLIS,
+                      1,
+                      peers,
+                      ZooKeeperPort.PLAIN,
+                      QuorumTls.PLAIN)))
           .hasMessageStartingWith(HOST + ":" + port + ": ");
     }
   }

@@ -286,12 +286,11 @@ final class FakeCluster implements AutoCloseable {
   synchronized Map<String, Long> counts(String namespace, String metric) {
     String prefix = namespace + "/" + metric + "/";
     Map<String, Long> ofMetric = new TreeMap<>();
-    counts.forEach(
-        (name, count) -> {
-          if (name.startsWith(prefix)) {
-            ofMetric.put(name.substring(prefix.length()), count);
-          }
-        });
+    counts.forEach((name, count) -> {
+      if (name.startsWith(prefix)) {
+        ofMetric.put(name.substring(prefix.length()), count);
+      }
+    });
     return ofMetric;
   }
 
@@ -666,16 +665,15 @@ final class FakeCluster implements AutoCloseable {
               .setRangesIncluded(rangesIncluded);
       required(request.getNamespace())
           .getMetricsList()
-          .forEach(
-              metric ->
-                  response.addMetrics(
-                      MetricStats.newBuilder()
-                          .setMetric(metric)
-                          .setHits(9)
-                          .setKeys(2)
-                          .setEntries(4)
-                          .setPruned(1)
-                          .setBytes(80)));
+          .forEach(metric ->
+              response.addMetrics(
+                  MetricStats.newBuilder()
+                      .setMetric(metric)
+                      .setHits(9)
+                      .setKeys(2)
+                      .setEntries(4)
+                      .setPruned(1)
+                      .setBytes(80)));
       respond(observer, response.build());
     }
 

@@ -86,13 +86,12 @@ final class FakeQueries extends QueryServiceGrpc.QueryServiceImplBase {
     QueryRow.Builder root = response.getTotalBuilder();
     cluster.counts(request.getNamespace(), request.getMetric()).entrySet().stream()
         .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-        .forEach(
-            entry ->
-                root.addRows(
-                    QueryRow.newBuilder()
-                        .setRank(root.getRowsCount() + 1L)
-                        .setKey(ByteString.copyFromUtf8(entry.getKey()))
-                        .setCount(entry.getValue())));
+        .forEach(entry ->
+            root.addRows(
+                QueryRow.newBuilder()
+                    .setRank(root.getRowsCount() + 1L)
+                    .setKey(ByteString.copyFromUtf8(entry.getKey()))
+                    .setCount(entry.getValue())));
     return response.build();
   }
 }

@@ -59,11 +59,10 @@ final class IncrementalBackupTest {
 
   private List<Integer> filesSent(Cluster... clusters) {
     return Stream.of(clusters)
-        .map(
-            cluster -> {
-              backUp(cluster);
-              return source.filesSent.getAndSet(0);
-            })
+        .map(cluster -> {
+          backUp(cluster);
+          return source.filesSent.getAndSet(0);
+        })
         .toList();
   }
 

@@ -66,11 +66,10 @@ final class InitZonesTest {
           .extracting(HostPort::host)
           .containsExactly(voters.split(" "));
       node.voter()
-          .ifPresent(
-              voter -> {
-                assertThat(voter.servers().get(voter.id() - 1).host()).isEqualTo(voter.host());
-                voting.add(voter.host());
-              });
+          .ifPresent(voter -> {
+            assertThat(voter.servers().get(voter.id() - 1).host()).isEqualTo(voter.host());
+            voting.add(voter.host());
+          });
     }
     assertThat(voting).containsExactly(voters.split(" "));
     if (indispensable == null) {

@@ -42,11 +42,10 @@ final class NodeCommandsTest {
     assertThat(run("init cluster DIR --no-secure --nodes " + options).err()).isEmpty();
 
     IntStream.rangeClosed(1, nodes)
-        .forEach(
-            i -> {
-              assertThat(node(i).isVoter()).isEqualTo(i <= voters);
-              assertThat(run("node --config DIR/node-" + i + ".conf").err()).isEmpty();
-            });
+        .forEach(i -> {
+          assertThat(node(i).isVoter()).isEqualTo(i <= voters);
+          assertThat(run("node --config DIR/node-" + i + ".conf").err()).isEmpty();
+        });
   }
 
   @ParameterizedTest

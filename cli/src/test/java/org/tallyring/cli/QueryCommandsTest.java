@@ -78,10 +78,10 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_KEY } total_count: 8 compared { total_count: 4 }
-        total { rows { key: "a" rank: 1 count: 6 score_micros: 12000000 included: 70
-                       compared { rank: 3 count: 2 score_micros: 5000000 included: 1 } } }
-        """);
+            dimensions { kind: KIND_KEY } total_count: 8 compared { total_count: 4 }
+            total { rows { key: "a" rank: 1 count: 6 score_micros: 12000000 included: 70
+                           compared { rank: 3 count: 2 score_micros: 5000000 included: 1 } } }
+            """);
 
     String top = "top --window day --include views --score 2*clicks --compare period";
     assertThat(run(top + " --output tsv").out()).isEqualTo("1\ta\t6\t12\t70\t3\t5\n");
@@ -136,8 +136,8 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        total { count: 5 compared { count: 4 } } compared { label { window: WINDOW_DAY } }
-        """);
+            total { count: 5 compared { count: 4 } } compared { label { window: WINDOW_DAY } }
+            """);
 
     String total = "total --window day --compare week";
     assertThat(run(total + " --output tsv").out()).isEqualTo("5\t4\n");
@@ -152,9 +152,9 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_LABEL name: "country" } others: 2 notes: "a note"
-        total { count: 7 rows { value: "DE" rank: 1 count: 5 } }
-        """);
+            dimensions { kind: KIND_LABEL name: "country" } others: 2 notes: "a note"
+            total { count: 7 rows { value: "DE" rank: 1 count: 5 } }
+            """);
 
     assertThat(run("total --by country").outLines())
         .startsWith(
@@ -176,8 +176,8 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        total { count: 7 } total_count: 7
-        """);
+            total { count: 7 } total_count: 7
+            """);
 
     assertThat(run("count a b --where country=DE --output tsv").out()).isEqualTo("7\n7\n");
     assertThat(run("count a b --where country=DE --output csv").out())
@@ -228,10 +228,10 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_KEY } compared { label { window: WINDOW_DAY } }
-        total { keys: 41270 rows { key: "n" rank: 36 count: 64 }
-                rows { key: "a" rank: 37 count: 63 compared { rank: 52 count: 9 } } }
-        """);
+            dimensions { kind: KIND_KEY } compared { label { window: WINDOW_DAY } }
+            total { keys: 41270 rows { key: "n" rank: 36 count: 64 }
+                    rows { key: "a" rank: 37 count: 63 compared { rank: 52 count: 9 } } }
+            """);
 
     assertThat(run("rank a --compare week --output tsv").out())
         .isEqualTo("36\tn\t64\n37\ta\t63\t52\t9\n");
@@ -254,9 +254,9 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_KEY } baseline { hours: 24 }
-        total { rows { key: "a" rank: 1 count: 40 baseline_count: 12 expected: 16 score_micros: 5833957 } }
-        """);
+            dimensions { kind: KIND_KEY } baseline { hours: 24 }
+            total { rows { key: "a" rank: 1 count: 40 baseline_count: 12 expected: 16 score_micros: 5833957 } }
+            """);
 
     assertThat(run("trending --output tsv").out()).isEqualTo("1\ta\t40\t12\t0.50\t5.833957\n");
     assertThat(run("trending").out())
@@ -274,9 +274,9 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_KEY } next_page_token: "T2"
-        total { keys: 2 rows { key: "a" rank: 1 count: 4 } }
-        """);
+            dimensions { kind: KIND_KEY } next_page_token: "T2"
+            total { keys: 2 rows { key: "a" rank: 1 count: 4 } }
+            """);
 
     Shell.Outcome page = run("ranking --page-size 1 --page-token T1 --output tsv");
 
@@ -292,9 +292,9 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_TIME }
-        total { rows { start_time {} count: 4 } rows { start_time { seconds: 86400 } count: 5 compared { count: 1 } } }
-        """);
+            dimensions { kind: KIND_TIME }
+            total { rows { start_time {} count: 4 } rows { start_time { seconds: 86400 } count: 5 compared { count: 1 } } }
+            """);
 
     String series = "series --step day --last 2d --compare week";
     assertThat(run(series + " --output tsv").out())
@@ -310,11 +310,11 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_COHORT } dimensions { kind: KIND_TIME }
-        total { count: 130
-          rows { start_time {} count: 100 rows { count: 100 } rows { count: 7 } }
-          rows { start_time { seconds: 2678400 } count: 30 rows { count: 30 } } }
-        """);
+            dimensions { kind: KIND_COHORT } dimensions { kind: KIND_TIME }
+            total { count: 130
+              rows { start_time {} count: 100 rows { count: 100 } rows { count: 7 } }
+              rows { start_time { seconds: 2678400 } count: 30 rows { count: 30 } } }
+            """);
 
     assertThat(run("cohorts").outLines())
         .containsSequence(
@@ -331,9 +331,9 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_FUNNEL_STEP } label { bucket: WINDOW_HOUR }
-        total { count: 8 rows { value: "clicks" count: 8 uncertain: 0 } rows { value: "buys" count: 2 uncertain: 1 } }
-        """);
+            dimensions { kind: KIND_FUNNEL_STEP } label { bucket: WINDOW_HOUR }
+            total { count: 8 rows { value: "clicks" count: 8 uncertain: 0 } rows { value: "buys" count: 2 uncertain: 1 } }
+            """);
 
     assertThat(run("funnel clicks,buys").outLines())
         .containsSequence(
@@ -352,9 +352,9 @@ final class QueryCommandsTest {
         .queries()
         .respond(
             """
-        dimensions { kind: KIND_FUNNEL_STEP } any_order: true
-        total { count: 8 rows { value: "clicks" count: 8 } rows { value: "buys" count: 2 } }
-        """);
+            dimensions { kind: KIND_FUNNEL_STEP } any_order: true
+            total { count: 8 rows { value: "clicks" count: 8 } rows { value: "buys" count: 2 } }
+            """);
 
     assertThat(run("funnel clicks,buys --order any").out())
         .contains("steps count in any order")

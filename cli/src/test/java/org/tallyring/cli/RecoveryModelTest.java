@@ -270,11 +270,10 @@ final class RecoveryModelTest {
       log.lines.stream()
           .filter(line -> counted.stream().anyMatch(row -> isSame(row, line)))
           .map(line -> new Row(line.metric, line.key, -line.amount, line.time))
-          .forEach(
-              negated -> {
-                changes.add(negated);
-                sourceOfRow.put(negated, log);
-              });
+          .forEach(negated -> {
+            changes.add(negated);
+            sourceOfRow.put(negated, log);
+          });
       undone.add(log);
       log.lines.clear();
       log.ids.clear();

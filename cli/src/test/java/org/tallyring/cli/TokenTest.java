@@ -52,10 +52,9 @@ final class TokenTest {
   @Test
   void concurrentCommandsLoseNoToken() {
     String[] create = {"token", "create", "--role", "read:*", "--file", directory + "/callers"};
-    Stream.generate(
-            () ->
-                CompletableFuture.supplyAsync(
-                    () -> new Shell().run(create), task -> new Thread(task).start()))
+    Stream.generate(() ->
+            CompletableFuture.supplyAsync(
+                () -> new Shell().run(create), task -> new Thread(task).start()))
         .limit(16)
         .toList()
         .forEach(each -> assertThat(each.join().exitCode()).isEqualTo(ExitCode.DONE));

@@ -166,9 +166,8 @@ final class CallbackExecutor implements Executor, AutoCloseable {
     long end = started + queue.size();
     while ((started < end && !closed)
         || running.values().stream()
-            .anyMatch(
-                call ->
-                    call.number < end && loop.nanoTime() - call.startedAt < MAX_WAIT.toNanos())) {
+            .anyMatch(call ->
+                call.number < end && loop.nanoTime() - call.startedAt < MAX_WAIT.toNanos())) {
       wait(CHECK_INTERVAL.toMillis());
     }
   }

@@ -70,13 +70,12 @@ final class CircuitBreaker {
   private void send(Function<Duration, CompletableFuture<?>> read) {
     var unused =
         read.apply(PROBE_TIMEOUT)
-            .whenComplete(
-                (state, failure) -> {
-                  Function<Duration, CompletableFuture<?>> next = next(failure);
-                  if (next != null) {
-                    send(next);
-                  }
-                });
+            .whenComplete((state, failure) -> {
+              Function<Duration, CompletableFuture<?>> next = next(failure);
+              if (next != null) {
+                send(next);
+              }
+            });
   }
 
   /** Any response ends the probes, also a rejection. */

@@ -33,13 +33,11 @@ final class LabelValidator {
     }
     labels
         .toMap()
-        .forEach(
-            (name, value) -> {
-              Arguments.reject(
-                  ErrorReason.ERROR_REASON_BAD_LABEL, NameRules.violation("label", name));
-              Arguments.reject(
-                  ErrorReason.ERROR_REASON_BAD_LABEL, LabelRules.violation("label " + name, value));
-            });
+        .forEach((name, value) -> {
+          Arguments.reject(ErrorReason.ERROR_REASON_BAD_LABEL, NameRules.violation("label", name));
+          Arguments.reject(
+              ErrorReason.ERROR_REASON_BAD_LABEL, LabelRules.violation("label " + name, value));
+        });
     if (valid.size() >= MAX_CACHED) {
       valid.clear();
     }

@@ -167,9 +167,8 @@ public final class QueryResult {
       Map<String, Integer> scales = result.includedScales();
       Map<String, BigDecimal> counts = new LinkedHashMap<>();
       included()
-          .forEach(
-              (metric, count) ->
-                  counts.put(metric, BigDecimal.valueOf(count, scales.getOrDefault(metric, 0))));
+          .forEach((metric, count) ->
+              counts.put(metric, BigDecimal.valueOf(count, scales.getOrDefault(metric, 0))));
       return Collections.unmodifiableMap(counts);
     }
 

@@ -68,12 +68,11 @@ final class QuotaCall {
       var unused =
           read(Duration.ofNanos(quota.timeoutNanos()))
               .thenAccept(state -> outcome.complete(state, quota.toRowQuota()))
-              .whenComplete(
-                  (done, failure) -> {
-                    if (failure != null) {
-                      outcome.completeExceptionally(Errors.unwrap(failure));
-                    }
-                  });
+              .whenComplete((done, failure) -> {
+                if (failure != null) {
+                  outcome.completeExceptionally(Errors.unwrap(failure));
+                }
+              });
     }
   }
 
@@ -112,12 +111,11 @@ final class QuotaCall {
     CompletableFuture<Decision> delivered =
         decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
     var unused =
-        delivered.whenComplete(
-            (result, failure) -> {
-              if (decided.cancel(false)) {
-                outcome.cancel(false);
-              }
-            });
+        delivered.whenComplete((result, failure) -> {
+          if (decided.cancel(false)) {
+            outcome.cancel(false);
+          }
+        });
     return delivered;
   }
 

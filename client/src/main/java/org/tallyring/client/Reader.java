@@ -151,10 +151,9 @@ final class Reader implements AutoCloseable {
         () -> {
           MaxAgeHeader maxAge = new MaxAgeHeader();
           return startOrFail(request.through(maxAge), timeout)
-              .thenApply(
-                  response ->
-                      new SharedResults.Response<>(
-                          () -> request.converter().apply(response), maxAge.value()));
+              .thenApply(response ->
+                  new SharedResults.Response<>(
+                      () -> request.converter().apply(response), maxAge.value()));
         });
   }
 

@@ -33,11 +33,10 @@ public record Series(Label label, List<Point> points) {
         Label.of(response.getLabel()),
         response.getPointsList().stream()
             .filter(point -> !point.getAbsent())
-            .map(
-                point ->
-                    new Point(
-                        Instant.ofEpochMilli(ProtoTimes.millis(point.getStartTime())),
-                        point.getCount()))
+            .map(point ->
+                new Point(
+                    Instant.ofEpochMilli(ProtoTimes.millis(point.getStartTime())),
+                    point.getCount()))
             .toList());
   }
 }

@@ -83,17 +83,16 @@ final class SharedResults {
     Map<Object, Shared> atStart = results;
     return request
         .get()
-        .thenApply(
-            response -> {
-              Duration maxAge = response.maxAge();
-              if (maxAge == null) {
-                return response.result();
-              }
-              A converted = response.result().get();
-              Supplier<A> result = () -> converted;
-              keep(atStart, query, result, sentAt + maxAge.toNanos());
-              return result;
-            });
+        .thenApply(response -> {
+          Duration maxAge = response.maxAge();
+          if (maxAge == null) {
+            return response.result();
+          }
+          A converted = response.result().get();
+          Supplier<A> result = () -> converted;
+          keep(atStart, query, result, sentAt + maxAge.toNanos());
+          return result;
+        });
   }
 
   private void keep(Map<Object, Shared> kept, Object query, Supplier<?> result, long validUntil) {

@@ -331,10 +331,9 @@ public final class SourceRecorder implements AutoCloseable {
 
   private void requireRunning() {
     failure()
-        .ifPresent(
-            failure -> {
-              throw failure;
-            });
+        .ifPresent(failure -> {
+          throw failure;
+        });
   }
 
   /** The error that stopped this recorder; empty while it is running. */

@@ -129,13 +129,12 @@ public final class SourceUndo implements AutoCloseable {
    */
   public long finish() {
     recorder.flush();
-    parts.forEach(
-        (name, part) -> {
-          if (!part.concerned(reset(name, false)).isEmpty()) {
-            throw cannotUndo(
-                "some of its increments remain counted. Stop its imports, then undo it again");
-          }
-        });
+    parts.forEach((name, part) -> {
+      if (!part.concerned(reset(name, false)).isEmpty()) {
+        throw cannotUndo(
+            "some of its increments remain counted. Stop its imports, then undo it again");
+      }
+    });
     return recorder.totals().applied();
   }
 

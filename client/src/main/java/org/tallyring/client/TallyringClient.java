@@ -127,13 +127,12 @@ public final class TallyringClient implements AutoCloseable {
             ? "amounts: several (expected: one, to return a count)"
             : null);
     CountedOutcome outcome = recorder.recordAndCount(validator.checked(increment));
-    return outcome.thenCompose(
-        result ->
-            outcome.hasCount()
-                ? CompletableFuture.completedFuture(new RecordedCount(result, outcome.count()))
-                : reader
-                    .sendAsync(requests.countOf(increment), reader.deadline())
-                    .thenApply(count -> new RecordedCount(result, count)));
+    return outcome.thenCompose(result ->
+        outcome.hasCount()
+            ? CompletableFuture.completedFuture(new RecordedCount(result, outcome.count()))
+            : reader
+                .sendAsync(requests.countOf(increment), reader.deadline())
+                .thenApply(count -> new RecordedCount(result, count)));
   }
 
   /**

@@ -85,12 +85,11 @@ public final class TallyringMetrics implements MeterBinder {
     client
         .runtime()
         .recorder()
-        .onNewReason(
-            (reason, count) ->
-                FunctionCounter.builder(PREFIX + "refused.increments", count, LongAdder::sum)
-                    .description("Increments that were definitely not recorded")
-                    .tags(tags.and("reason", name(reason)))
-                    .register(registry));
+        .onNewReason((reason, count) ->
+            FunctionCounter.builder(PREFIX + "refused.increments", count, LongAdder::sum)
+                .description("Increments that were definitely not recorded")
+                .tags(tags.and("reason", name(reason)))
+                .register(registry));
     gauge(
         registry,
         "waiting.increments",
@@ -127,13 +126,12 @@ public final class TallyringMetrics implements MeterBinder {
     client
         .runtime()
         .reader()
-        .onEnd(
-            (call, succeeded, nanos) ->
-                Timer.builder(PREFIX + "read.duration")
-                    .description("Read latency, including retries")
-                    .tags(tags.and("call", call, "outcome", succeeded ? "answered" : "failed"))
-                    .register(registry)
-                    .record(nanos, TimeUnit.NANOSECONDS));
+        .onEnd((call, succeeded, nanos) ->
+            Timer.builder(PREFIX + "read.duration")
+                .description("Read latency, including retries")
+                .tags(tags.and("call", call, "outcome", succeeded ? "answered" : "failed"))
+                .register(registry)
+                .record(nanos, TimeUnit.NANOSECONDS));
   }
 
   private void count(

@@ -121,15 +121,14 @@ final class UndoneRows {
         identity,
         stored.getRangeCount(),
         concerned().stream()
-            .map(
-                rows ->
-                    SourcePosition.newBuilder()
-                        .setRangeId(rows.getRangeId())
-                        .addByMetric(
-                            MetricPosition.newBuilder()
-                                .setMetric(rows.getMetric())
-                                .setPosition(rows.getPosition()))
-                        .build())
+            .map(rows ->
+                SourcePosition.newBuilder()
+                    .setRangeId(rows.getRangeId())
+                    .addByMetric(
+                        MetricPosition.newBuilder()
+                            .setMetric(rows.getMetric())
+                            .setPosition(rows.getPosition()))
+                    .build())
             .toList());
   }
 }

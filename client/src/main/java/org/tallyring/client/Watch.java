@@ -154,12 +154,11 @@ final class Watch<R, A> {
 
     @Override
     public void onNext(R response) {
-      loop.execute(
-          () -> {
-            backoff.reset();
-            unimplementedCount = 0;
-            renewableUntil = loop.nanoTime() + RENEWAL_TIMEOUT.toNanos();
-          });
+      loop.execute(() -> {
+        backoff.reset();
+        unimplementedCount = 0;
+        renewableUntil = loop.nanoTime() + RENEWAL_TIMEOUT.toNanos();
+      });
       Optional<A> result;
       try {
         result = subscription.reading().apply(response);

@@ -185,11 +185,9 @@ public final class WindowSelection {
                 KINDS.stream()
                     .filter(kind -> Windows.name(kind).equalsIgnoreCase(level))
                     .findFirst()
-                    .orElseThrow(
-                        () ->
-                            TallyringException.definite(
-                                ErrorReason.ERROR_REASON_BAD_WINDOW,
-                                "window: " + level + LEVEL_RULE)));
+                    .orElseThrow(() ->
+                        TallyringException.definite(
+                            ErrorReason.ERROR_REASON_BAD_WINDOW, "window: " + level + LEVEL_RULE)));
     if (at == null || at.equals("sealed")) {
       return new WindowSelection(selector.setSealed(true).build());
     }

@@ -31,11 +31,10 @@ final class CallbacksTest {
   private final TallyringClient client =
       TallyringClient.builder()
           .servers(cluster.address(0))
-          .onFailure(
-              failure -> {
-                unblocked.join();
-                reported.add(failure.increment().key());
-              })
+          .onFailure(failure -> {
+            unblocked.join();
+            reported.add(failure.increment().key());
+          })
           .build(cluster.channels(), loop, new Random(1));
 
   @AfterEach
@@ -81,13 +80,11 @@ final class CallbacksTest {
   void callbacksCanWaitForLaterIncrements() {
     List<CompletableFuture<RecordResult>> nested =
         IntStream.range(0, 5)
-            .mapToObj(
-                i ->
-                    client
-                        .recordAsync(Increment.of("clicks", "outer-" + i))
-                        .thenApply(
-                            outer ->
-                                client.recordAsync(Increment.of("clicks", "inner-" + i)).join()))
+            .mapToObj(i ->
+                client
+                    .recordAsync(Increment.of("clicks", "outer-" + i))
+                    .thenApply(
+                        outer -> client.recordAsync(Increment.of("clicks", "inner-" + i)).join()))
             .toList();
 
     advanceUntil(() -> nested.stream().allMatch(CompletableFuture::isDone));
@@ -144,11 +141,10 @@ final class CallbacksTest {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              loop.advance(Duration.ofMillis(2));
-              return condition.getAsBoolean();
-            });
+        .until(() -> {
+          loop.advance(Duration.ofMillis(2));
+          return condition.getAsBoolean();
+        });
   }
 
   private static CompletableFuture<Void> inBackground(Runnable call) {

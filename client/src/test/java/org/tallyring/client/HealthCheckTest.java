@@ -69,15 +69,14 @@ final class HealthCheckTest {
       client.record("clicks", "a");
       try {
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(client.health(LONG_TIMEOUT))
-                        .isEqualTo(
-                            new ClusterHealth(
-                                State.DEGRADED,
-                                3,
-                                4,
-                                "4 of 4 ranges are served, but 1 of them do not acknowledge this client's writes")));
+            .untilAsserted(() ->
+                assertThat(client.health(LONG_TIMEOUT))
+                    .isEqualTo(
+                        new ClusterHealth(
+                            State.DEGRADED,
+                            3,
+                            4,
+                            "4 of 4 ranges are served, but 1 of them do not acknowledge this client's writes")));
       } finally {
         cluster.faults(request -> Fault.NONE);
       }

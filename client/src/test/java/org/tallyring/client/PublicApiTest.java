@@ -93,11 +93,10 @@ final class PublicApiTest {
   private static <M extends Member> Stream<M> members(M[] declared) {
     return Arrays.stream(declared)
         .filter(member -> !member.isSynthetic())
-        .filter(
-            member ->
-                Modifier.isPublic(member.getModifiers())
-                    || (Modifier.isProtected(member.getModifiers())
-                        && member instanceof Executable
-                        && !Modifier.isFinal(member.getDeclaringClass().getModifiers())));
+        .filter(member ->
+            Modifier.isPublic(member.getModifiers())
+                || (Modifier.isProtected(member.getModifiers())
+                    && member instanceof Executable
+                    && !Modifier.isFinal(member.getDeclaringClass().getModifiers())));
   }
 }

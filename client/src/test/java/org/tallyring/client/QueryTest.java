@@ -104,11 +104,8 @@ final class QueryTest {
         List.of(new QueryCalls("shop", VIEWS).once(), TopK.request("shop", "views", day, 10));
 
     assertThat(scans)
-        .allSatisfy(
-            scan ->
-                assertThat(scan.attemptLimit())
-                    .as(scan.name())
-                    .isGreaterThan(Duration.ofSeconds(8)));
+        .allSatisfy(scan ->
+            assertThat(scan.attemptLimit()).as(scan.name()).isGreaterThan(Duration.ofSeconds(8)));
   }
 
   @Test

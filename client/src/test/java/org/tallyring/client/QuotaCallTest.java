@@ -69,11 +69,10 @@ final class QuotaCallTest {
   private <T> T finish(CompletableFuture<T> call, Duration step) {
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              loop.advance(step);
-              return call.isDone();
-            });
+        .until(() -> {
+          loop.advance(step);
+          return call.isDone();
+        });
     return call.join();
   }
 
@@ -215,22 +214,20 @@ final class QuotaCallTest {
   void aQuotaFailsOpenInAnOutageButNotInAFlood(Fault fault) throws Exception {
     connect();
     AtomicInteger attempts = new AtomicInteger();
-    cluster.faults(
-        request -> {
-          attempts.incrementAndGet();
-          return fault;
-        });
+    cluster.faults(request -> {
+      attempts.incrementAndGet();
+      return fault;
+    });
     FutureTask<Decision> call =
         new FutureTask<>(() -> client.decide("clicks", "a", PATIENT.failOpen()));
     Thread caller = new Thread(call);
     caller.start();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              loop.advance(Duration.ofMillis(50));
-              return attempts.get() > 1;
-            });
+        .until(() -> {
+          loop.advance(Duration.ofMillis(50));
+          return attempts.get() > 1;
+        });
 
     caller.interrupt();
 
@@ -268,11 +265,10 @@ final class QuotaCallTest {
   private void awaitShedRead() {
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              loop.advance(Duration.ofMillis(50));
-              return cluster.shedReads.get() > 1;
-            });
+        .until(() -> {
+          loop.advance(Duration.ofMillis(50));
+          return cluster.shedReads.get() > 1;
+        });
   }
 
   @Test
@@ -300,11 +296,10 @@ final class QuotaCallTest {
     caller.start();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              loop.advance(Duration.ofMillis(10));
-              return cluster.rows().size() == 2;
-            });
+        .until(() -> {
+          loop.advance(Duration.ofMillis(10));
+          return cluster.rows().size() == 2;
+        });
 
     caller.interrupt();
 
@@ -326,11 +321,10 @@ final class QuotaCallTest {
       await().until(() -> client.runtime().recorder().waiting() == 1);
       await()
           .pollInSameThread()
-          .until(
-              () -> {
-                loop.advance(Duration.ofMillis(1));
-                return client.totals().applied() == 2;
-              });
+          .until(() -> {
+            loop.advance(Duration.ofMillis(1));
+            return client.totals().applied() == 2;
+          });
 
       assertThat(finish(call, Duration.ZERO).allowed()).isTrue();
     } finally {
@@ -360,12 +354,11 @@ final class QuotaCallTest {
     try {
       await()
           .pollInSameThread()
-          .untilAsserted(
-              () -> {
-                loop.advance(Duration.ofMillis(100));
-                assertThatThrownBy(() -> client.decide("clicks", "a", HASTY.failOpen()))
-                    .hasMessageContaining("the token is invalid");
-              });
+          .untilAsserted(() -> {
+            loop.advance(Duration.ofMillis(100));
+            assertThatThrownBy(() -> client.decide("clicks", "a", HASTY.failOpen()))
+                .hasMessageContaining("the token is invalid");
+          });
     } finally {
       secured.shutdownNow();
     }

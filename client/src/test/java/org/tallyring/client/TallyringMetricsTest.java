@@ -119,12 +119,10 @@ final class TallyringMetricsTest {
       // Reads are counted concurrently with the delivery of their results, which may arrive first.
       await()
           .ignoreExceptions()
-          .untilAsserted(
-              () -> {
-                assertThat(value("read.duration", "call", "count", "outcome", "answered"))
-                    .isEqualTo(2);
-                assertThat(value("read.duration", "call", "top", "outcome", "failed")).isEqualTo(1);
-              });
+          .untilAsserted(() -> {
+            assertThat(value("read.duration", "call", "count", "outcome", "answered")).isEqualTo(2);
+            assertThat(value("read.duration", "call", "top", "outcome", "failed")).isEqualTo(1);
+          });
     }
   }
 
@@ -147,10 +145,9 @@ final class TallyringMetricsTest {
     Meter meter = registry.get("tallyring.client." + name).tags(tags).meter();
     Iterator<Double> values =
         StreamSupport.stream(meter.measure().spliterator(), false)
-            .filter(
-                measurement ->
-                    measurement.getStatistic() == Statistic.VALUE
-                        || measurement.getStatistic() == Statistic.COUNT)
+            .filter(measurement ->
+                measurement.getStatistic() == Statistic.VALUE
+                    || measurement.getStatistic() == Statistic.COUNT)
             .map(measurement -> measurement.getValue())
             .iterator();
     return values.next();

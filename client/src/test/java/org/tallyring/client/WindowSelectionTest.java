@@ -32,11 +32,10 @@ final class WindowSelectionTest {
   @Test
   void convertsToASelector() {
     assertThat(WindowSelection.current(WindowLevel.DAY).toSelector())
-        .satisfies(
-            selector -> {
-              assertThat(selector.getWindow()).isEqualTo(Window.WINDOW_DAY);
-              assertThat(selector.getCurrent()).isTrue();
-            });
+        .satisfies(selector -> {
+          assertThat(selector.getWindow()).isEqualTo(Window.WINDOW_DAY);
+          assertThat(selector.getCurrent()).isTrue();
+        });
   }
 
   @Test
@@ -45,11 +44,10 @@ final class WindowSelectionTest {
 
     assertThat(WindowSelection.last(Duration.ofHours(24)))
         .hasToString("last PT24H at current")
-        .satisfies(
-            span -> {
-              assertThat(span.toSelector().getLast().getSeconds()).isEqualTo(86_400);
-              assertThat(span.toSelector().getWindow()).isEqualTo(Window.WINDOW_UNSPECIFIED);
-            });
+        .satisfies(span -> {
+          assertThat(span.toSelector().getLast().getSeconds()).isEqualTo(86_400);
+          assertThat(span.toSelector().getWindow()).isEqualTo(Window.WINDOW_UNSPECIFIED);
+        });
     assertThat(WindowSelection.lastUntil(Duration.ofMinutes(1), time))
         .hasToString("last PT1M at 2026-01-31T12:00:00Z")
         .isNotEqualTo(WindowSelection.last(Duration.ofMinutes(1)));

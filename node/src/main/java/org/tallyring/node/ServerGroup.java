@@ -201,14 +201,13 @@ public final class ServerGroup implements AutoCloseable {
   public void startAggregator(
       Function<PrometheusMeterRegistry, AggregatorConfig> config, BooleanSupplier ready) {
     aggregator =
-        async(
-            () ->
-                AggregatorServer.start(
-                    config.apply(metrics()),
-                    AdmissionControl.ofProcess(),
-                    this::warning,
-                    ready,
-                    this::outage));
+        async(() ->
+            AggregatorServer.start(
+                config.apply(metrics()),
+                AdmissionControl.ofProcess(),
+                this::warning,
+                ready,
+                this::outage));
     failWith(aggregator);
   }
 
@@ -229,10 +228,9 @@ public final class ServerGroup implements AutoCloseable {
     // The first collection uses gRPC, to open the connections that admin calls and streams need.
     return started
         .complete()
-        .thenRun(
-            () ->
-                shardsByAddress.forEach(
-                    (address, shard) -> started.addInProcessShard(address, shard.directMethods())));
+        .thenRun(() ->
+            shardsByAddress.forEach(
+                (address, shard) -> started.addInProcessShard(address, shard.directMethods())));
   }
 
   /** The time of all its servers. */
@@ -278,12 +276,11 @@ public final class ServerGroup implements AutoCloseable {
 
   private void failWith(CompletableFuture<?> server) {
     var unused =
-        server.whenComplete(
-            (done, cause) -> {
-              if (cause != null) {
-                failure.completeExceptionally(cause);
-              }
-            });
+        server.whenComplete((done, cause) -> {
+          if (cause != null) {
+            failure.completeExceptionally(cause);
+          }
+        });
   }
 
   /** Completes exceptionally when a server has failed. The process must then end. */

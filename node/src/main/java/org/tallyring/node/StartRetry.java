@@ -37,9 +37,7 @@ record StartRetry(Supplier<BooleanSupplier> staysConnected, Runnable awaitConnec
 
   private static boolean isConnectionLoss(RuntimeException failure) {
     return Throwables.getCausalChain(failure).stream()
-        .anyMatch(
-            cause ->
-                cause instanceof ConnectionLossException
-                    || cause instanceof SessionExpiredException);
+        .anyMatch(cause ->
+            cause instanceof ConnectionLossException || cause instanceof SessionExpiredException);
   }
 }

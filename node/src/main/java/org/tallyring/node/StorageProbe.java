@@ -24,9 +24,8 @@ final class StorageProbe implements AutoCloseable {
   StorageProbe(CoordinationSettings settings) {
     client =
         CuratorFrameworkFactory.builder()
-            .zookeeperFactory(
-                (servers, timeout, watcher, readOnly) ->
-                    ServerSelector.connect(servers, timeout, watcher, new ZKClientConfig()))
+            .zookeeperFactory((servers, timeout, watcher, readOnly) ->
+                ServerSelector.connect(servers, timeout, watcher, new ZKClientConfig()))
             .connectString(settings.connectString())
             .sessionTimeoutMs(settings.sessionTimeoutMillis())
             .connectionTimeoutMs(settings.sessionTimeoutMillis())

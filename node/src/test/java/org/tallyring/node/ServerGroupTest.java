@@ -18,10 +18,9 @@ final class ServerGroupTest {
     AtomicBoolean closed = new AtomicBoolean();
     IOException failure = new IOException("the disk is gone");
     servers.closeOnStop(() -> closed.set(true));
-    servers.closeOnStop(
-        () -> {
-          throw failure;
-        });
+    servers.closeOnStop(() -> {
+      throw failure;
+    });
 
     assertThatThrownBy(servers::close).hasCause(failure);
     assertThat(closed).isTrue();

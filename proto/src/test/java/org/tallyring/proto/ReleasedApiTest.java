@@ -62,11 +62,10 @@ final class ReleasedApiTest {
     file.getMessageTypeList().forEach(message -> describe(scope, message));
     file.getEnumTypeList().forEach(values -> describe(scope, values));
     file.getServiceList()
-        .forEach(
-            service ->
-                service
-                    .getMethodList()
-                    .forEach(method -> describe(scope + "." + service.getName(), method)));
+        .forEach(service ->
+            service
+                .getMethodList()
+                .forEach(method -> describe(scope + "." + service.getName(), method)));
   }
 
   private void describe(String scope, DescriptorProto message) {
@@ -97,11 +96,10 @@ final class ReleasedApiTest {
   private void describe(String scope, EnumDescriptorProto values) {
     values
         .getValueList()
-        .forEach(
-            value ->
-                currentApi.add(
-                    "enum %s.%s.%s = %d"
-                        .formatted(scope, values.getName(), value.getName(), value.getNumber())));
+        .forEach(value ->
+            currentApi.add(
+                "enum %s.%s.%s = %d"
+                    .formatted(scope, values.getName(), value.getName(), value.getNumber())));
   }
 
   private void describe(String service, MethodDescriptorProto method) {

@@ -76,14 +76,13 @@ final class QueryPropertiesTest {
     rangeCount = 1 + seed % 4;
     increments =
         IntStream.range(0, DAYS * 24)
-            .mapToObj(
-                hour ->
-                    new Increment(
-                        "k" + random.nextInt(25),
-                        random.nextInt(3) == 0 ? "sales" : "views",
-                        START + hour * HOUR,
-                        ListRange.COUNTRIES.get(random.nextInt(3)),
-                        random.nextInt(6) - 2))
+            .mapToObj(hour ->
+                new Increment(
+                    "k" + random.nextInt(25),
+                    random.nextInt(3) == 0 ? "sales" : "views",
+                    START + hour * HOUR,
+                    ListRange.COUNTRIES.get(random.nextInt(3)),
+                    random.nextInt(6) - 2))
             .toList();
     return random;
   }
@@ -152,17 +151,15 @@ final class QueryPropertiesTest {
   void scoresAreWeightedSums(int seed) {
     generate(seed);
     Map<String, Long> micros = new TreeMap<>();
-    increments.forEach(
-        each ->
-            micros.merge(
-                each.key(),
-                each.delta() * (each.metric().equals("views") ? 250_000 : -2_000_000),
-                Long::sum));
+    increments.forEach(each ->
+        micros.merge(
+            each.key(),
+            each.delta() * (each.metric().equals("views") ? 250_000 : -2_000_000),
+            Long::sum));
 
     assertThat(run("by=key&k=100&score=0.25*views+-2*sales").getTotal().getRowsList())
-        .map(
-            row ->
-                List.<Object>of(row.getRank(), row.getKey().toStringUtf8(), row.getScoreMicros()))
+        .map(row ->
+            List.<Object>of(row.getRank(), row.getKey().toStringUtf8(), row.getScoreMicros()))
         .isEqualTo(ranking(micros, false));
   }
 
@@ -212,15 +209,14 @@ final class QueryPropertiesTest {
     assertThat(pages)
         .isEqualTo(
             ranking(counts, false).stream()
-                .map(
-                    row ->
-                        List.of(
-                            1
-                                + counts.values().stream()
-                                    .filter(other -> other != 0 && other > (long) row.get(2))
-                                    .count(),
-                            row.get(1),
-                            row.get(2)))
+                .map(row ->
+                    List.of(
+                        1
+                            + counts.values().stream()
+                                .filter(other -> other != 0 && other > (long) row.get(2))
+                                .count(),
+                        row.get(1),
+                        row.get(2)))
                 .toList());
   }
 
@@ -281,14 +277,13 @@ final class QueryPropertiesTest {
       int today = day;
       sums("views", Increment::key, each -> day(each) == today)
           .keySet()
-          .forEach(
-              key -> {
-                int first = firstDay.computeIfAbsent(key, absent -> today);
-                // The query starts on day 2, so keys that were active before are in no cohort.
-                if (first >= 2) {
-                  expected.merge(List.of(START + first * DAY, START + today * DAY), 1L, Long::sum);
-                }
-              });
+          .forEach(key -> {
+            int first = firstDay.computeIfAbsent(key, absent -> today);
+            // The query starts on day 2, so keys that were active before are in no cohort.
+            if (first >= 2) {
+              expected.merge(List.of(START + first * DAY, START + today * DAY), 1L, Long::sum);
+            }
+          });
     }
 
     Map<List<Long>, Long> actual = new HashMap<>();
@@ -296,13 +291,12 @@ final class QueryPropertiesTest {
         run("cohorts=true&step=day&start=2024-03-03&end=2024-03-07").getTotal().getRowsList()) {
       cohort.getRowsList().stream()
           .filter(step -> step.getCount() > 0)
-          .forEach(
-              step ->
-                  actual.put(
-                      List.of(
-                          ProtoTimes.millis(cohort.getStartTime()),
-                          ProtoTimes.millis(step.getStartTime())),
-                      step.getCount()));
+          .forEach(step ->
+              actual.put(
+                  List.of(
+                      ProtoTimes.millis(cohort.getStartTime()),
+                      ProtoTimes.millis(step.getStartTime())),
+                  step.getCount()));
     }
     assertThat(actual).isEqualTo(expected);
   }

@@ -162,9 +162,8 @@ final class ArchiveIT {
                     .matcher(Files.readString(page))
                     .results()
                     // The tour of the source says that it needs a checkout.
-                    .filter(
-                        link ->
-                            !(page.endsWith("architecture.md") && link.group(1).endsWith(".java")))
+                    .filter(link ->
+                        !(page.endsWith("architecture.md") && link.group(1).endsWith(".java")))
                     .map(link -> page.resolveSibling(link.group(1))))
             .as("links of %s", page)
             .allMatch(Files::exists);

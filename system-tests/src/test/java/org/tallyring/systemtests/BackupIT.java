@@ -43,11 +43,10 @@ final class BackupIT {
       // Feeds lines for as long as the command runs, so that writes overlap with the snapshot.
       await("the snapshot command to end")
           .pollInterval(Duration.ofMillis(20))
-          .until(
-              () -> {
-                feed.allow(SET.validRows() / 1_000);
-                return !snapshot.isAlive();
-              });
+          .until(() -> {
+            feed.allow(SET.validRows() / 1_000);
+            return !snapshot.isAlive();
+          });
       feed.allowAll();
       tally.outcome(snapshot, Duration.ZERO).assertSuccess();
       assertThat(tally.outcome(replay, Duration.ofSeconds(90)).exitCode()).isZero();

@@ -69,11 +69,10 @@ final class ChaosIT {
       run.awaitWarm();
       run.inject(Fault.KILL_CONTROLLER);
       assertThat(cluster.shards())
-          .anySatisfy(
-              shard ->
-                  assertThat(cluster.role(shard).stderr())
-                      .containsPattern(
-                          "failover of shard-.: voted at .* planned at .* served at \\d+ ms"));
+          .anySatisfy(shard ->
+              assertThat(cluster.role(shard).stderr())
+                  .containsPattern(
+                      "failover of shard-.: voted at .* planned at .* served at \\d+ ms"));
       run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
       partial.finish();

@@ -85,15 +85,14 @@ final class CorrectionsIT {
       await()
           .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () ->
-                  interrupted.isDone()
-                      || !cluster
-                          .api()
-                          .get("/v1/namespaces/shop")
-                          .body()
-                          .toString()
-                          .contains("second"));
+          .until(() ->
+              interrupted.isDone()
+                  || !cluster
+                      .api()
+                      .get("/v1/namespaces/shop")
+                      .body()
+                      .toString()
+                      .contains("second"));
       cluster.process().kill9();
       cluster.restart();
       interrupted.join();

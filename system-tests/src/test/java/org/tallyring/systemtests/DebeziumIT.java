@@ -95,7 +95,8 @@ final class DebeziumIT {
         INSERT INTO zeros VALUES (1, 7, 5);
         INSERT INTO nulls VALUES (1, 7, 5);
         INSERT INTO defaults VALUES (1, 7, 5, 2.5, now(), true, md5('a')::uuid, '[1]', 1.5, '{a}', '2020-03-01');
-        INSERT INTO composite VALUES (1, 7, 5)""");
+        INSERT INTO composite VALUES (1, 7, 5)\
+        """);
     Path offsets = processes.directory().resolve("offsets");
     change(sql, "round0");
     changes.addAll(DebeziumConnector.runUntil(postgres, offsets, SNAPSHOT_END));
@@ -277,7 +278,8 @@ final class DebeziumIT {
         .post(
             "/v1/namespaces",
             """
-            {"name":"%s","metrics":["lines","units",{"name":"revenue","scale":2}]}"""
+            {"name":"%s","metrics":["lines","units",{"name":"revenue","scale":2}]}\
+            """
                 .formatted(namespace));
     cluster.awaitNamespace(namespace);
     return namespace;

@@ -72,20 +72,17 @@ final class DebianHostsIT {
       TallyProcess node = startNode(hosts, 1);
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(node.stderr())
-                      .contains(
-                          "host1 resolves to 127.0.1.1",
-                          "set node.listen = 0.0.0.0",
-                          "cannot reach voter 2 at host2:7200 (Connection refused), voter 3 at host3:7200"));
+          .untilAsserted(() ->
+              assertThat(node.stderr())
+                  .contains(
+                      "host1 resolves to 127.0.1.1",
+                      "set node.listen = 0.0.0.0",
+                      "cannot reach voter 2 at host2:7200 (Connection refused), voter 3 at host3:7200"));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          hosts.run("host1", "ss --no-header --listening --tcp --numeric").lines())
-                      .hasSize(3)
-                      .allMatch(socket -> socket.contains("127.0.1.1")));
+          .untilAsserted(() ->
+              assertThat(hosts.run("host1", "ss --no-header --listening --tcp --numeric").lines())
+                  .hasSize(3)
+                  .allMatch(socket -> socket.contains("127.0.1.1")));
     }
   }
 }

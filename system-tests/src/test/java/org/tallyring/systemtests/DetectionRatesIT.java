@@ -148,10 +148,9 @@ final class DetectionRatesIT {
   /** The first incident that is open in the week after a loss is complete. */
   private static Optional<Episode> found(List<Episode> episodes, long completeMillis) {
     return episodes.stream()
-        .filter(
-            each ->
-                each.endMillis > completeMillis
-                    && each.firedMillis <= completeMillis + GRACE_DAYS * DAY)
+        .filter(each ->
+            each.endMillis > completeMillis
+                && each.firedMillis <= completeMillis + GRACE_DAYS * DAY)
         .findFirst();
   }
 

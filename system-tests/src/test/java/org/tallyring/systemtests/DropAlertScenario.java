@@ -39,12 +39,8 @@ final class DropAlertScenario {
       active.addAll(List.of("sales", "views", "probe"));
       NamespaceDefinition.Builder shop =
           NamespaceDefinition.newBuilder().setName("shop").setLatenessMillis(1_000);
-      active.forEach(
-          metric ->
-              shop.addMetricsBuilder()
-                  .setName(metric)
-                  .getFixedWindowBuilder()
-                  .setBucketMillis(1_000));
+      active.forEach(metric ->
+          shop.addMetricsBuilder().setName(metric).getFixedWindowBuilder().setBucketMillis(1_000));
       cluster.api().createNamespace(shop);
       SetWebhookRequest webhook =
           SetWebhookRequest.newBuilder()
@@ -65,15 +61,13 @@ final class DropAlertScenario {
                       .collect(Collectors.joining("\n")));
       send.run();
       var unused = ticks.scheduleWithFixedDelay(send, 0, 200, TimeUnit.MILLISECONDS);
-      active.forEach(
-          metric ->
-              survivor.retrying(
-                  admin ->
-                      admin.setThreshold(
-                          SetThresholdRequest.newBuilder()
-                              .setNamespace("shop")
-                              .setRule(rule(metric))
-                              .build())));
+      active.forEach(metric ->
+          survivor.retrying(admin ->
+              admin.setThreshold(
+                  SetThresholdRequest.newBuilder()
+                      .setNamespace("shop")
+                      .setRule(rule(metric))
+                      .build())));
 
       active.remove("sales");
       await()

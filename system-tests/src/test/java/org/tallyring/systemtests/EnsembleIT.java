@@ -75,9 +75,8 @@ final class EnsembleIT {
 
     await("server 1 to refuse server 3")
         .failFast("server 3 got in", () -> untrusted.stdout().contains("is ready"))
-        .until(
-            () ->
-                first.stderr().substring(logged).lines().anyMatch(EnsembleIT::isHandshakeFailure));
+        .until(() ->
+            first.stderr().substring(logged).lines().anyMatch(EnsembleIT::isHandshakeFailure));
     assertThat(untrusted.stdout()).doesNotContain("is ready");
 
     ensemble.stop(3);

@@ -81,20 +81,17 @@ final class ExistingInfrastructureIT {
     Tally tally = new Tally(processes, "127.0.0.1:" + port);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                tally.run("record", "oak-desk", "--delta", "42", "--event-id", "one").exitCode()
-                    == 0);
+        .until(() ->
+            tally.run("record", "oak-desk", "--delta", "42", "--event-id", "one").exitCode() == 0);
 
     shard.kill9();
     startShard();
 
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(tally.run("count", "oak-desk", "--output", "tsv").stdout())
-                    .isEqualTo("oak-desk\t42\n"));
+        .untilAsserted(() ->
+            assertThat(tally.run("count", "oak-desk", "--output", "tsv").stdout())
+                .isEqualTo("oak-desk\t42\n"));
     assertThat(tally.run("bookies", "--wait", "1m", "--output", "tsv").lines()).hasSize(2);
     assertThat(tally.run("verify").exitCode()).isZero();
   }

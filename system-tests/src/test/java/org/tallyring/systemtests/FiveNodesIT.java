@@ -155,10 +155,8 @@ final class FiveNodesIT {
       await()
           .atMost(TIMEOUT)
           .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(
-              () ->
-                  assertThat(cluster.tally(OBSERVER).run("verify").stdout())
-                      .contains(" 0 mismatches"));
+          .untilAsserted(() ->
+              assertThat(cluster.tally(OBSERVER).run("verify").stdout()).contains(" 0 mismatches"));
       for (int key = 0; key < KEYS; key++) {
         assertThat(client.count("clicks", "sku-" + key))
             .isEqualTo((sent.get() + KEYS - 1 - key) / KEYS);

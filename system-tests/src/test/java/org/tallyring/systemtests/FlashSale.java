@@ -29,11 +29,10 @@ final class FlashSale {
     ExecutorService threads = Executors.newFixedThreadPool(buyers);
     try {
       Stream.generate(clients::build).limit(buyers).toList().stream()
-          .map(
-              client ->
-                  CompletableFuture.runAsync(
-                      () -> buy(client, purchase, () -> onSold.accept(sold.incrementAndGet())),
-                      threads))
+          .map(client ->
+              CompletableFuture.runAsync(
+                  () -> buy(client, purchase, () -> onSold.accept(sold.incrementAndGet())),
+                  threads))
           .toList()
           .forEach(CompletableFuture::join);
     } finally {

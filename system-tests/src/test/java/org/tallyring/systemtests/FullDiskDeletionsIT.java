@@ -79,11 +79,10 @@ final class FullDiskDeletionsIT extends FullDiskScenario {
       load(api, 40, 1_000);
       disks.get(0).leaveFree(FIVE_MB);
       await("the full bookie to become read-only")
-          .until(
-              () -> {
-                assertThat(write(api).status()).isEqualTo(200);
-                return readOnlyBookies(api) == 1;
-              });
+          .until(() -> {
+            assertThat(write(api).status()).isEqualTo(200);
+            return readOnlyBookies(api) == 1;
+          });
       load(api, 2, 1_000);
 
       fillAll(api);

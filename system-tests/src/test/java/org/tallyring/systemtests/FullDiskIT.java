@@ -32,11 +32,10 @@ final class FullDiskIT extends FullDiskScenario {
       load(api, 8, 6_000);
       // The bookie is still freeing its journal, so the other program must take that space too.
       await()
-          .until(
-              () -> {
-                disk.leaveFree(15_000_000);
-                return write(api).status() == 507;
-              });
+          .until(() -> {
+            disk.leaveFree(15_000_000);
+            return write(api).status() == 507;
+          });
       awaitRejections(api);
       assertThat(cluster.tally().run("record", "lamp").stderr())
           .containsPattern(

@@ -69,13 +69,12 @@ abstract class FullDiskScenario {
   void fillAll(ClusterApi api) {
     await("full disks to reject writes")
         .during(Duration.ofSeconds(4))
-        .until(
-            () -> {
-              for (SmallDisk disk : disks) {
-                disk.leaveFree(FIVE_MB);
-              }
-              return write(api).status() == 507;
-            });
+        .until(() -> {
+          for (SmallDisk disk : disks) {
+            disk.leaveFree(FIVE_MB);
+          }
+          return write(api).status() == 507;
+        });
     awaitRejections(api);
   }
 

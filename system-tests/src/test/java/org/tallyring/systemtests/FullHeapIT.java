@@ -153,12 +153,11 @@ final class FullHeapIT {
     Supplier<String> value = () -> random.nextInt(100) + "x".repeat(300);
     fill(
         () ->
-            request(
-                i ->
-                    row(0, "k" + i % 100)
-                        .putLabels("a", value.get())
-                        .putLabels("b", value.get())
-                        .putLabels("c", value.get())),
+            request(i ->
+                row(0, "k" + i % 100)
+                    .putLabels("a", value.get())
+                    .putLabels("b", value.get())
+                    .putLabels("c", value.get())),
         ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
         "labels of metric m0");
   }

@@ -63,11 +63,10 @@ final class HistoryIT {
       assertThat(replay(tally, events, "copy")).isEqualTo(new ReplayTotals(0, EVENTS, 0));
       assertCounts(cluster, "copy");
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(String.join("\n", Scrape.of(cluster.address()).samples()))
-                      .containsPattern("tallyring_metric_disk_bytes.*shop.* [1-9]")
-                      .containsPattern("tallyring_event_ids_disk_bytes.*shop.* [1-9]"));
+          .untilAsserted(() ->
+              assertThat(String.join("\n", Scrape.of(cluster.address()).samples()))
+                  .containsPattern("tallyring_metric_disk_bytes.*shop.* [1-9]")
+                  .containsPattern("tallyring_event_ids_disk_bytes.*shop.* [1-9]"));
     }
   }
 

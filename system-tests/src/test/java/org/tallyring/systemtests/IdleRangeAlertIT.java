@@ -41,10 +41,9 @@ final class IdleRangeAlertIT {
       Instant now = Instant.now();
       String events =
           IntStream.range(1, 16 * 24)
-              .mapToObj(
-                  hour ->
-                      "{\"metric\":\"sales\",\"key\":\"lamp\",\"delta\":36000,\"time\":\"%s\"}"
-                          .formatted(now.minus(hour, ChronoUnit.HOURS)))
+              .mapToObj(hour ->
+                  "{\"metric\":\"sales\",\"key\":\"lamp\",\"delta\":36000,\"time\":\"%s\"}"
+                      .formatted(now.minus(hour, ChronoUnit.HOURS)))
               .collect(Collectors.joining("\n"));
       assertThat(fresh.api().post("/v1/namespaces/shop/events", events).status()).isEqualTo(200);
 

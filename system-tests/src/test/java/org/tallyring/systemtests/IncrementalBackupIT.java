@@ -151,14 +151,13 @@ final class IncrementalBackupIT {
     String query =
         "top --namespace shop --metric sales --start 2026-01-01 --end 2026-02-20 -k 1000 --output tsv";
     return Stream.of(query, query + " --by country")
-        .map(
-            each ->
-                tally.succeed(each).lines().stream()
-                    .map(line -> line.split("\t", -1))
-                    .filter(row -> row[row.length - 2].matches("key-.*|c[0-9]"))
-                    .collect(
-                        Collectors.toMap(
-                            row -> row[row.length - 2], row -> Long.valueOf(row[row.length - 1]))))
+        .map(each ->
+            tally.succeed(each).lines().stream()
+                .map(line -> line.split("\t", -1))
+                .filter(row -> row[row.length - 2].matches("key-.*|c[0-9]"))
+                .collect(
+                    Collectors.toMap(
+                        row -> row[row.length - 2], row -> Long.valueOf(row[row.length - 1]))))
         .toList();
   }
 

@@ -33,16 +33,15 @@ record LocalizedOrders(Locale locale, List<Order> orders) {
   static List<LocalizedOrders> generate(Random random) {
     List<Order> orders =
         IntStream.range(0, 30)
-            .mapToObj(
-                number -> {
-                  long magnitude = List.of(1L, 1_000L, 1_000_000L).get(number % 3);
-                  // 2.000 is also a valid quantity when it is misread.
-                  long quantity =
-                      magnitude * random.nextInt(1, 10)
-                          + (random.nextBoolean() ? 0 : random.nextLong(magnitude));
-                  return new Order(
-                      number, quantity, random.nextInt(1, 300_000) * (number % 4 == 0 ? -1L : 1L));
-                })
+            .mapToObj(number -> {
+              long magnitude = List.of(1L, 1_000L, 1_000_000L).get(number % 3);
+              // 2.000 is also a valid quantity when it is misread.
+              long quantity =
+                  magnitude * random.nextInt(1, 10)
+                      + (random.nextBoolean() ? 0 : random.nextLong(magnitude));
+              return new Order(
+                  number, quantity, random.nextInt(1, 300_000) * (number % 4 == 0 ? -1L : 1L));
+            })
             .toList();
     return Stream.of("und", "en-US-u-cf-account", "de-DE", "de-CH", "fr-FR", "pt-BR", "sv-SE")
         .map(tag -> new LocalizedOrders(Locale.forLanguageTag(tag), orders))
@@ -81,10 +80,9 @@ record LocalizedOrders(Locale locale, List<Order> orders) {
 
   List<String> json(String prefix) {
     return orders.stream()
-        .map(
-            order ->
-                "{\"sku\":\"%s\",\"qty\":%s,\"price\":%s}"
-                    .formatted(key(prefix, order), quantity(order), price(order)))
+        .map(order ->
+            "{\"sku\":\"%s\",\"qty\":%s,\"price\":%s}"
+                .formatted(key(prefix, order), quantity(order), price(order)))
         .toList();
   }
 

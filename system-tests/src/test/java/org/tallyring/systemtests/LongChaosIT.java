@@ -73,13 +73,11 @@ final class LongChaosIT {
       for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
         String bookie = "bookie-" + i;
         SmallDisk.mount()
-            .ifPresent(
-                disk -> {
-                  disks.add(disk);
-                  directories.put(bookie, disk.directory().resolve("data"));
-                  directories.putIfAbsent(
-                      ProcessCluster.CACHES, disk.directory().resolve("caches"));
-                });
+            .ifPresent(disk -> {
+              disks.add(disk);
+              directories.put(bookie, disk.directory().resolve("data"));
+              directories.putIfAbsent(ProcessCluster.CACHES, disk.directory().resolve("caches"));
+            });
       }
     }
     try (ProcessCluster cluster = start(directories);

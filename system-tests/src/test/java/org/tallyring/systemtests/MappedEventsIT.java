@@ -37,8 +37,8 @@ final class MappedEventsIT {
         .post(
             "/v1/namespaces",
             """
-        {"name":"mapped","metrics":["calls",{"name":"best","strategy":"min"},{"name":"kg","scale":3}]}
-        """);
+            {"name":"mapped","metrics":["calls",{"name":"best","strategy":"min"},{"name":"kg","scale":3}]}
+            """);
     cluster.awaitNamespace("mapped");
   }
 
@@ -214,12 +214,11 @@ final class MappedEventsIT {
             .build();
     HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        http.send(write, HttpResponse.BodyHandlers.discarding())
-                            .headers()
-                            .firstValue(name))
-                    .hasValue(value));
+        .untilAsserted(() ->
+            assertThat(
+                    http.send(write, HttpResponse.BodyHandlers.discarding())
+                        .headers()
+                        .firstValue(name))
+                .hasValue(value));
   }
 }

@@ -103,10 +103,9 @@ final class MetricsIT {
   static void assertExported(Supplier<Scrape> scrapes, ClusterApi api, int ranges) {
     await("a round of all ranges")
         .pollInterval(Duration.ofMillis(500))
-        .until(
-            () ->
-                scrapes.get().sum("tallyring_metric_hits_total", CLICKS) == CLICKED + OLD
-                    && scrapes.get().sum("tallyring_metric_keys", VIEWS) == VIEWED);
+        .until(() ->
+            scrapes.get().sum("tallyring_metric_hits_total", CLICKS) == CLICKED + OLD
+                && scrapes.get().sum("tallyring_metric_keys", VIEWS) == VIEWED);
     Scrape exported = scrapes.get();
     assertThat(exported.sum("tallyring_metric_hits_total", VIEWS)).isEqualTo(VIEWED);
     assertThat(exported.sum("tallyring_metric_keys", CLICKS)).isEqualTo(KEYS);

@@ -77,10 +77,9 @@ final class NatIT {
       await()
           .atMost(TIMEOUT.multipliedBy(3))
           .ignoreExceptions()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/healthz").body().toString())
-                      .contains("cannot reach bookie node-2 at " + outer(204)));
+          .untilAsserted(() ->
+              assertThat(api.get("/healthz").body().toString())
+                  .contains("cannot reach bookie node-2 at " + outer(204)));
     }
     forward(204);
 

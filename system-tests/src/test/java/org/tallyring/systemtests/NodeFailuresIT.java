@@ -124,17 +124,15 @@ final class NodeFailuresIT {
       count++;
       String events =
           KEYS.stream()
-              .map(
-                  key ->
-                      "{\"key\":\"%s\",\"metric\":\"clicks\",\"event_id\":\"%s-%d\"}"
-                          .formatted(key, key, count))
+              .map(key ->
+                  "{\"key\":\"%s\",\"metric\":\"clicks\",\"event_id\":\"%s-%d\"}"
+                      .formatted(key, key, count))
               .collect(Collectors.joining(",", "[", "]"));
       await()
           .ignoreExceptions()
-          .untilAsserted(
-              () ->
-                  assertThat(cluster.api().post("/v1/namespaces/default/events", events).status())
-                      .isEqualTo(200));
+          .untilAsserted(() ->
+              assertThat(cluster.api().post("/v1/namespaces/default/events", events).status())
+                  .isEqualTo(200));
     }
   }
 

@@ -79,13 +79,12 @@ final class NodeIT {
     assertThat(first.stderr()).contains("handing off its ranges");
     try (ClusterApi api = new ClusterApi(address(2))) {
       await()
-          .until(
-              () ->
-                  api.get("/healthz")
-                      .body()
-                      .path("warning")
-                      .asText()
-                      .contains("the bookie is disconnected"));
+          .until(() ->
+              api.get("/healthz")
+                  .body()
+                  .path("warning")
+                  .asText()
+                  .contains("the bookie is disconnected"));
     }
     assertThat(second.terminate()).isZero();
   }

@@ -90,14 +90,12 @@ final class OperatedClusterIT {
     await(code)
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
-        .untilAsserted(
-            () -> {
-              Tally.Outcome status = cluster.tally(OBSERVER).run("status");
-              assertThat(status.stdout())
-                  .containsPattern(cause + ".*\\(" + code + "\\)\n.*" + remedy);
-              Stream.of(lines).forEach(assertThat(status.stdout())::containsPattern);
-              assertThat(status.exitCode()).isEqualTo(1);
-            });
+        .untilAsserted(() -> {
+          Tally.Outcome status = cluster.tally(OBSERVER).run("status");
+          assertThat(status.stdout()).containsPattern(cause + ".*\\(" + code + "\\)\n.*" + remedy);
+          Stream.of(lines).forEach(assertThat(status.stdout())::containsPattern);
+          assertThat(status.exitCode()).isEqualTo(1);
+        });
   }
 
   @Test
@@ -124,10 +122,8 @@ final class OperatedClusterIT {
         "CERTIFICATE_EXPIRING",
         "tally init certificate");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(cluster.node(1).stderr())
-                    .containsPattern("WARN.*expires within 10 days"));
+        .untilAsserted(() ->
+            assertThat(cluster.node(1).stderr()).containsPattern("WARN.*expires within 10 days"));
     try (ClusterApi api = new ClusterApi(cluster.address(1), cluster.security().credentials())) {
       assertThat(api.get("/healthz").body().toString()).contains("degraded", "expires within");
       assertThat(api.get("/v1/status").body().findValuesAsText("code"))
@@ -179,12 +175,11 @@ final class OperatedClusterIT {
         cluster.security().client().servers(cluster.address(OBSERVER)).namespace("large").build()) {
       await()
           .atMost(TIMEOUT)
-          .until(
-              () -> {
-                Iterators.limit(keys, 5_000).forEachRemaining(key -> client.record("clicks", key));
-                client.flush();
-                return cluster.tally(OBSERVER).run("status").stdout().contains("HEAP_SHORT");
-              });
+          .until(() -> {
+            Iterators.limit(keys, 5_000).forEachRemaining(key -> client.record("clicks", key));
+            client.flush();
+            return cluster.tally(OBSERVER).run("status").stdout().contains("HEAP_SHORT");
+          });
     }
     awaitProblem("node-\\d: new keys", "HEAP_SHORT", "delete keys or namespaces");
 

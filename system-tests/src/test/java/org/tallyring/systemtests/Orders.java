@@ -36,14 +36,13 @@ final class Orders {
   Orders(Random random, Path directory) throws IOException {
     for (int order = 0; order < 300; order++) {
       String items =
-          Stream.generate(
-                  () ->
-                      "{'sku':'p%d','qty':%d,'price':%d.%d9}"
-                          .formatted(
-                              random.nextInt(8),
-                              random.nextInt(-1, 5),
-                              random.nextInt(50),
-                              random.nextInt(10)))
+          Stream.generate(() ->
+                  "{'sku':'p%d','qty':%d,'price':%d.%d9}"
+                      .formatted(
+                          random.nextInt(8),
+                          random.nextInt(-1, 5),
+                          random.nextInt(50),
+                          random.nextInt(10)))
               .limit(random.nextInt(1, 5))
               .collect(Collectors.joining(","));
       lines.add(
@@ -69,9 +68,9 @@ final class Orders {
 
   static String definition(String namespace) {
     return """
-        {"name":"%s","metrics":[{"name":"lines","labels":["country"]},{"name":"units","labels":["country"]},
-         {"name":"revenue","labels":["country"],"scale":2}]}
-        """
+    {"name":"%s","metrics":[{"name":"lines","labels":["country"]},{"name":"units","labels":["country"]},
+     {"name":"revenue","labels":["country"],"scale":2}]}
+    """
         .formatted(namespace);
   }
 
@@ -87,11 +86,8 @@ final class Orders {
   /** The mapping as REST parameters. */
   static String parameters() {
     return MAPPING.stream()
-        .map(
-            option ->
-                option.getKey()
-                    + "="
-                    + URLEncoder.encode(option.getValue(), StandardCharsets.UTF_8))
+        .map(option ->
+            option.getKey() + "=" + URLEncoder.encode(option.getValue(), StandardCharsets.UTF_8))
         .collect(Collectors.joining("&"));
   }
 

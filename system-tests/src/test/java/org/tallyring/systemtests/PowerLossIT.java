@@ -135,12 +135,11 @@ final class PowerLossIT {
   @Test
   void newSeparateServersSurvive() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --shards=1 --bookies=2 --port=" + port);
-    cutUnderWrites(
-        () -> {
-          awaitReady(server("zookeeper", "zookeeper-1"));
-          awaitReady(server("bookie", "bookie-1"), server("bookie", "bookie-2"));
-          awaitReady(server("shard-server", "shard-1"), server("aggregator", "aggregator-1"));
-        });
+    cutUnderWrites(() -> {
+      awaitReady(server("zookeeper", "zookeeper-1"));
+      awaitReady(server("bookie", "bookie-1"), server("bookie", "bookie-2"));
+      awaitReady(server("shard-server", "shard-1"), server("aggregator", "aggregator-1"));
+    });
   }
 
   @Test

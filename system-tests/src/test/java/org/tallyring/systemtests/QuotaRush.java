@@ -41,11 +41,9 @@ final class QuotaRush {
         String key = prefix + customer;
         List<CompletableFuture<Decision>> calls =
             IntStream.range(0, CALLERS)
-                .mapToObj(
-                    caller ->
-                        CompletableFuture.supplyAsync(
-                            () -> clients.get(caller % CLIENTS).decide("calls", key, quota),
-                            threads))
+                .mapToObj(caller ->
+                    CompletableFuture.supplyAsync(
+                        () -> clients.get(caller % CLIENTS).decide("calls", key, quota), threads))
                 .toList();
         if (customer == CUSTOMERS / 3) {
           started.complete(null);

@@ -142,15 +142,14 @@ final class SecurityIT {
     try (TallyringClient client =
         client(token).onFailure(failed -> failures.add(failed.toString())).build()) {
       CompletableFuture<Void> load =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!stopped.get()) {
-                  client.record("clicks", "oak-desk");
-                  if (sent.incrementAndGet() % 1_000 == 0) {
-                    client.flush();
-                  }
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!stopped.get()) {
+              client.record("clicks", "oak-desk");
+              if (sent.incrementAndGet() % 1_000 == 0) {
+                client.flush();
+              }
+            }
+          });
       for (int i = 0; i < 2; i++) {
         security.renew(NAMES, Instant.now());
         String expected =
@@ -160,17 +159,15 @@ final class SecurityIT {
                 .getSerialNumber()
                 .toString();
         await()
-            .until(
-                () -> {
-                  HttpResponse<String> response = get("/v1/cluster", token);
-                  if (response.statusCode() != 200) {
-                    failures.add(response.body());
-                  }
-                  X509Certificate presented =
-                      (X509Certificate)
-                          response.sslSession().orElseThrow().getPeerCertificates()[0];
-                  return presented.getSerialNumber().toString().equals(expected);
-                });
+            .until(() -> {
+              HttpResponse<String> response = get("/v1/cluster", token);
+              if (response.statusCode() != 200) {
+                failures.add(response.body());
+              }
+              X509Certificate presented =
+                  (X509Certificate) response.sslSession().orElseThrow().getPeerCertificates()[0];
+              return presented.getSerialNumber().toString().equals(expected);
+            });
       }
       stopped.set(true);
       load.join();

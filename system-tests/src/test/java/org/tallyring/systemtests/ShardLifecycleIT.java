@@ -162,13 +162,12 @@ final class ShardLifecycleIT {
     await(shard + " to serve its share of the ranges")
         .pollInterval(Duration.ofMillis(50))
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                cluster.api().topology().getRangesList().stream()
-                        .filter(RangeOwnership::getServing)
-                        .filter(range -> range.getOwner().equals(shard))
-                        .count()
-                    >= ProcessCluster.RANGES / ProcessCluster.SHARDS);
+        .until(() ->
+            cluster.api().topology().getRangesList().stream()
+                    .filter(RangeOwnership::getServing)
+                    .filter(range -> range.getOwner().equals(shard))
+                    .count()
+                >= ProcessCluster.RANGES / ProcessCluster.SHARDS);
   }
 
   /** Increments 200 keys once each, which fires the rule for each and spreads over the ranges. */
@@ -195,11 +194,10 @@ final class ShardLifecycleIT {
       assertThat(tally.run("threshold", "set", "first", "--window", "all", "--limit", "1").stderr())
           .isEmpty();
       await()
-          .until(
-              () -> {
-                click("ready-" + System.nanoTime() + "-");
-                return !receiver.keys().isEmpty();
-              });
+          .until(() -> {
+            click("ready-" + System.nanoTime() + "-");
+            return !receiver.keys().isEmpty();
+          });
 
       receiver.failNext(2);
       List<String> early = click("early-");
@@ -208,10 +206,9 @@ final class ShardLifecycleIT {
       List<String> late = click("late-");
       cluster.role("shard-2").kill9();
       await("shard-2 to own no range")
-          .until(
-              () ->
-                  cluster.api().topology().getRangesList().stream()
-                      .noneMatch(range -> range.getOwner().equals("shard-2")));
+          .until(() ->
+              cluster.api().topology().getRangesList().stream()
+                  .noneMatch(range -> range.getOwner().equals("shard-2")));
       receiver.start();
 
       await("all alerts")
@@ -339,16 +336,15 @@ final class ShardLifecycleIT {
   private static void awaitReplicas(String fewest, String status) {
     await("health to be " + status)
         .atMost(RESTART_TIMEOUT)
-        .untilAsserted(
-            () -> {
-              assertThat(cluster.api().get("/healthz").body().path("status").asText())
-                  .isEqualTo(status);
-              assertThat(
-                      cluster.tally().run("ranges", "--output", "tsv").lines().stream()
-                          .map(line -> line.substring(line.lastIndexOf('\t') + 1))
-                          .min(String::compareTo))
-                  .hasValue(fewest);
-            });
+        .untilAsserted(() -> {
+          assertThat(cluster.api().get("/healthz").body().path("status").asText())
+              .isEqualTo(status);
+          assertThat(
+                  cluster.tally().run("ranges", "--output", "tsv").lines().stream()
+                      .map(line -> line.substring(line.lastIndexOf('\t') + 1))
+                      .min(String::compareTo))
+              .hasValue(fewest);
+        });
   }
 
   @Test

@@ -279,12 +279,11 @@ final class SourcesIT extends TopicCases {
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(200))
         .ignoreExceptions()
-        .until(
-            () ->
-                cluster.api().counts(namespace, metric, keys).values().stream()
-                        .mapToLong(Long::longValue)
-                        .sum()
-                    >= truth.values().stream().mapToLong(Long::longValue).sum());
+        .until(() ->
+            cluster.api().counts(namespace, metric, keys).values().stream()
+                    .mapToLong(Long::longValue)
+                    .sum()
+                >= truth.values().stream().mapToLong(Long::longValue).sum());
     assertThat(cluster.api().counts(namespace, metric, keys)).isEqualTo(truth);
   }
 }

@@ -102,13 +102,12 @@ final class StagingIT {
     await()
         .atMost(TIMEOUT)
         .ignoreExceptions()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        cluster.api().counts(namespace, "clicks", KEYS).values().stream()
-                            .mapToLong(Long::longValue)
-                            .sum())
-                    .isEqualTo(expected));
+        .untilAsserted(() ->
+            assertThat(
+                    cluster.api().counts(namespace, "clicks", KEYS).values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum())
+                .isEqualTo(expected));
   }
 
   private static String backUp(String name, String... options) {

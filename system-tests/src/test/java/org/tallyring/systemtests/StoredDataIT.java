@@ -73,7 +73,8 @@ final class StoredDataIT {
         events.add(new Event("key-1", "2025-03-01T05:30:00Z", 1_000, "DE"));
         String late =
             """
-            {"metric":"sales","key":"key-1","time":"2025-03-01T05:30:00Z","delta":1000%s}"""
+            {"metric":"sales","key":"key-1","time":"2025-03-01T05:30:00Z","delta":1000%s}\
+            """
                 .formatted(format >= 2 ? ",\"labels\":{\"country\":\"DE\"}" : "");
         assertThat(cluster.api().post("/v1/namespaces/shop/events", late).status()).isEqualTo(200);
         // The results from before that event stay cached for up to 1 s.

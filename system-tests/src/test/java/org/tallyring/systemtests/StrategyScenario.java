@@ -216,12 +216,11 @@ final class StrategyScenario {
 
   private void assertMixedQueryReportsTheWorstAccuracy() {
     GetTopKResponse scored =
-        top(
-            request ->
-                request
-                    .addInclude("recent")
-                    .addScore(term("clicks", 1_000_000))
-                    .addScore(term("visitors", 500_000)));
+        top(request ->
+            request
+                .addInclude("recent")
+                .addScore(term("clicks", 1_000_000))
+                .addScore(term("visitors", 500_000)));
     assertThat(scored.getItemsList()).hasSize(10);
     assertThat(scored.getItems(0).getCount()).isEqualTo(scored.getItems(0).getIncluded(0));
     assertAccuracy(scored.getLabel(), false);
@@ -233,10 +232,8 @@ final class StrategyScenario {
     assertThat(included.getLabel().getMaxError()).isPositive();
     assertThat(included.getLabel().getExact()).isFalse();
     assertThatThrownBy(() -> top(request -> request.addScore(term("hot", 1_000_000))))
-        .satisfies(
-            failure ->
-                assertThat(Errors.reasonOf(failure))
-                    .isEqualTo(ErrorReason.ERROR_REASON_BAD_STRATEGY));
+        .satisfies(failure ->
+            assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_STRATEGY));
   }
 
   private GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> customizer) {

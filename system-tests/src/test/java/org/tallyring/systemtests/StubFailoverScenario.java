@@ -76,12 +76,8 @@ final class StubFailoverScenario {
           RecordRequest.newBuilder()
               .setNamespace(NAMESPACE)
               .setRequestId(ByteString.copyFromUtf8("request-%08d".formatted(calls.size())));
-      KEYS.forEach(
-          key ->
-              request
-                  .addIncrementsBuilder()
-                  .setMetric("clicks")
-                  .setKey(ByteString.copyFromUtf8(key)));
+      KEYS.forEach(key ->
+          request.addIncrementsBuilder().setMetric("clicks").setKey(ByteString.copyFromUtf8(key)));
       calls.add(CounterServiceGrpc.newFutureStub(channel).record(request.build()));
     }
   }

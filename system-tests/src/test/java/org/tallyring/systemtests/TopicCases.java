@@ -101,10 +101,9 @@ abstract class TopicCases {
 
   private void createTopic(String topic, int partitions) {
     try (Admin admin = broker().admin()) {
-      until(
-          () ->
-              admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get()
-                  == null);
+      until(() ->
+          admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get()
+              == null);
       until(() -> !admin.describeTopics(List.of(topic)).allTopicNames().get().isEmpty());
     }
   }
@@ -218,10 +217,9 @@ abstract class TopicCases {
             key -> Increment.of("clicks", key.equals("last") && released.join() ? "p0" : key))) {
       try (Admin admin = broker().admin()) {
         awaitTotal("cut", "clicks", 999);
-        until(
-            () ->
-                admin.describeConsumerGroups(List.of("cut")).all().get().values().stream()
-                    .allMatch(group -> group.members().isEmpty()));
+        until(() ->
+            admin.describeConsumerGroups(List.of("cut")).all().get().values().stream()
+                .allMatch(group -> group.members().isEmpty()));
         broker().truncate("cut");
         send("cut", 0, 300);
       } finally {
@@ -506,18 +504,15 @@ abstract class TopicCases {
 
   private void awaitCommitted(String group, String topic, long offset) {
     try (Admin admin = broker().admin()) {
-      until(
-          () ->
-              admin
-                  .listConsumerGroupOffsets(group)
-                  .partitionsToOffsetAndMetadata()
-                  .get()
-                  .entrySet()
-                  .stream()
-                  .anyMatch(
-                      entry ->
-                          entry.getKey().topic().equals(topic)
-                              && entry.getValue().offset() == offset));
+      until(() ->
+          admin
+              .listConsumerGroupOffsets(group)
+              .partitionsToOffsetAndMetadata()
+              .get()
+              .entrySet()
+              .stream()
+              .anyMatch(entry ->
+                  entry.getKey().topic().equals(topic) && entry.getValue().offset() == offset));
     }
   }
 

@@ -145,10 +145,9 @@ final class UpgradeIT {
 
   private static void awaitVersion(ProcessCluster cluster, String version) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(cluster.api().topology().getShardsList())
-                    .extracting(ShardMember::getVersion)
-                    .containsExactly(version, version, version));
+        .untilAsserted(() ->
+            assertThat(cluster.api().topology().getShardsList())
+                .extracting(ShardMember::getVersion)
+                .containsExactly(version, version, version));
   }
 }

@@ -172,7 +172,8 @@ final class WrongClockIT {
   private void createShop() {
     String shop =
         """
-   {"name":"shop","key_ttl":"90d","metrics":["old","views","orders",{"name":"calls","horizon":"10m"}]}""";
+        {"name":"shop","key_ttl":"90d","metrics":["old","views","orders",{"name":"calls","horizon":"10m"}]}\
+        """;
     assertThat(api.post("/v1/namespaces", shop).status()).isBetween(200, 201);
   }
 
@@ -188,10 +189,8 @@ final class WrongClockIT {
   private int write(String metric, String fields) {
     List<String> events =
         IntStream.range(0, KEYS)
-            .mapToObj(
-                key ->
-                    "{\"metric\":\"%s\",\"key\":\"%s-%s\"%s}"
-                        .formatted(metric, metric, key, fields))
+            .mapToObj(key ->
+                "{\"metric\":\"%s\",\"key\":\"%s-%s\"%s}".formatted(metric, metric, key, fields))
             .toList();
     ClusterApi.RestResponse response =
         api.post(SHOP + "/events?partial=true", events.toString(), UUID.randomUUID());

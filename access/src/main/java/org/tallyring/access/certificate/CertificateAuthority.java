@@ -93,14 +93,13 @@ public final class CertificateAuthority {
     Path key = directory.resolve(KEY);
     if (exists(certificate) || exists(key)) {
       return find(directory)
-          .orElseThrow(
-              () ->
-                  new IOException(
-                      certificate
-                          + " and "
-                          + key
-                          + " are not the certificate and key of a CA that Tallyring created, and were"
-                          + " left unchanged; restore the missing file, get the server certificate from your own CA, or use an empty directory"));
+          .orElseThrow(() ->
+              new IOException(
+                  certificate
+                      + " and "
+                      + key
+                      + " are not the certificate and key of a CA that Tallyring created, and were"
+                      + " left unchanged; restore the missing file, get the server certificate from your own CA, or use an empty directory"));
     }
     KeyPair pair = newPair();
     // Both CAs are trusted while one replaces the other, and OpenSSL selects an issuer by name.
@@ -120,12 +119,11 @@ public final class CertificateAuthority {
   public static Optional<CertificateAuthority> find(Path directory) throws IOException {
     List<X509Certificate> trusted = PemFile.certificates(directory.resolve(CERTIFICATE));
     return PemFile.key(directory.resolve(KEY))
-        .flatMap(
-            key ->
-                trusted.stream()
-                    .filter(root -> isGenerated(root) && isPair(root, key))
-                    .findFirst()
-                    .map(root -> new CertificateAuthority(directory, key, root)));
+        .flatMap(key ->
+            trusted.stream()
+                .filter(root -> isGenerated(root) && isPair(root, key))
+                .findFirst()
+                .map(root -> new CertificateAuthority(directory, key, root)));
   }
 
   /** Returns when the CA expires. No certificate that it issues is valid for longer. */

@@ -97,9 +97,8 @@ public enum CallClass {
 
   private static boolean isCached(Message request) {
     return request.getAllFields().entrySet().stream()
-        .allMatch(
-            field ->
-                CACHED.contains(field.getKey().getName())
-                    && (!(field.getValue() instanceof Message nested) || isCached(nested)));
+        .allMatch(field ->
+            CACHED.contains(field.getKey().getName())
+                && (!(field.getValue() instanceof Message nested) || isCached(nested)));
   }
 }

@@ -43,11 +43,10 @@ public final class Entrance {
   /** Built once, because a rejection must be cheap. Their retry delays are 0.5 to 1.5 s. */
   private static final List<StatusRuntimeException> REJECTIONS =
       IntStream.rangeClosed(10, 30)
-          .mapToObj(
-              step ->
-                  LoadShedding.error(
-                      "the server is overloaded, and has not started this call. Retry later, send less, or add nodes",
-                      Duration.ofMillis(50L * step)))
+          .mapToObj(step ->
+              LoadShedding.error(
+                  "the server is overloaded, and has not started this call. Retry later, send less, or add nodes",
+                  Duration.ofMillis(50L * step)))
           .toList();
 
   /** Stands for a namespace that does not exist, or that exceeds {@link #MAX_LABELS}. */
@@ -97,11 +96,8 @@ public final class Entrance {
             .maximumSize(10_000)
             .expireAfterWrite(Duration.ofMinutes(1))
             .executor(Runnable::run)
-            .buildAsync(
-                (name, executor) ->
-                    namespaces
-                        .apply(name)
-                        .handle((found, absent) -> absent == null ? name : OTHER));
+            .buildAsync((name, executor) ->
+                namespaces.apply(name).handle((found, absent) -> absent == null ? name : OTHER));
     rejected.put(OTHER, counter(OTHER));
     Gauge.builder("tallyring.queued.calls", control, AdmissionControl::waiting)
         .description("Calls that wait for admission in this process")

@@ -69,18 +69,16 @@ public final class ScanCache {
         Caffeine.newBuilder()
             .ticker(ticker)
             .maximumWeight(MAX_BYTES)
-            .weigher(
-                (Key key, ClusterScans.Result result) ->
-                    Ints.saturatedCast(
-                        BYTES_PER_ENTRY
-                            + key.request().size()
-                            + (long) HEAP_FACTOR * result.response().getSerializedSize()))
+            .weigher((Key key, ClusterScans.Result result) ->
+                Ints.saturatedCast(
+                    BYTES_PER_ENTRY
+                        + key.request().size()
+                        + (long) HEAP_FACTOR * result.response().getSerializedSize()))
             .expireAfter(
-                Expiry.writing(
-                    (Key key, ClusterScans.Result result) ->
-                        result.isComplete()
-                            ? key.lifetime()
-                            : Comparators.min(key.lifetime(), INCOMPLETE_LIFETIME)))
+                Expiry.writing((Key key, ClusterScans.Result result) ->
+                    result.isComplete()
+                        ? key.lifetime()
+                        : Comparators.min(key.lifetime(), INCOMPLETE_LIFETIME)))
             // Cache maintenance takes microseconds; a thread pool would cost more.
             .executor(Runnable::run)
             .build();

@@ -122,13 +122,12 @@ public final class ClusterScans {
       List<@Nullable String> owners =
           ranges.stream().<@Nullable String>map(topology::ownerAddress).toList();
       return callShards(topology, owners::contains, sent)
-          .thenCompose(
-              parts ->
-                  parts.stream().mapToInt(part -> part.ranges().size()).sum() >= ranges.size()
-                      ? CompletableFuture.completedFuture(parts)
-                      // The topology may be stale.
-                      : callShards(topology, address -> !owners.contains(address), sent)
-                          .thenApply(others -> concat(parts, others)));
+          .thenCompose(parts ->
+              parts.stream().mapToInt(part -> part.ranges().size()).sum() >= ranges.size()
+                  ? CompletableFuture.completedFuture(parts)
+                  // The topology may be stale.
+                  : callShards(topology, address -> !owners.contains(address), sent)
+                      .thenApply(others -> concat(parts, others)));
     }
 
     @Override
@@ -224,19 +223,17 @@ public final class ClusterScans {
 
     private CompletableFuture<ScanResponse> callWithRetry(String address, ScanRequest sent) {
       return callOnce(address, sent)
-          .exceptionallyCompose(
-              failure -> {
-                Status.Code code = Status.fromThrowable(failure).getCode();
-                if (code != Status.Code.UNAVAILABLE && code != Status.Code.NOT_FOUND) {
-                  return CompletableFuture.failedFuture(failure);
-                }
-                return after(RETRY_DELAY)
-                    .thenCompose(
-                        due ->
-                            cluster.topology().addresses().containsValue(address)
-                                ? callOnce(address, sent)
-                                : CompletableFuture.failedFuture(failure));
-              });
+          .exceptionallyCompose(failure -> {
+            Status.Code code = Status.fromThrowable(failure).getCode();
+            if (code != Status.Code.UNAVAILABLE && code != Status.Code.NOT_FOUND) {
+              return CompletableFuture.failedFuture(failure);
+            }
+            return after(RETRY_DELAY)
+                .thenCompose(due ->
+                    cluster.topology().addresses().containsValue(address)
+                        ? callOnce(address, sent)
+                        : CompletableFuture.failedFuture(failure));
+          });
     }
 
     private CompletableFuture<ScanResponse> callOnce(String address, ScanRequest sent) {
@@ -271,16 +268,15 @@ public final class ClusterScans {
                         RangeServiceGrpc.getTellTimeMethod(),
                         TellTimeRequest.getDefaultInstance(),
                         PROBE_PERIOD)
-                    .whenComplete(
-                        (time, failure) -> {
-                          if (failure != null
-                              && Status.fromThrowable(failure).getCode()
-                                  == Status.Code.DEADLINE_EXCEEDED) {
-                            call.cancel(false);
-                          } else {
-                            probeLater(address, pending);
-                          }
-                        });
+                    .whenComplete((time, failure) -> {
+                      if (failure != null
+                          && Status.fromThrowable(failure).getCode()
+                              == Status.Code.DEADLINE_EXCEEDED) {
+                        call.cancel(false);
+                      } else {
+                        probeLater(address, pending);
+                      }
+                    });
           }
         },
         PROBE_PERIOD);

@@ -136,26 +136,24 @@ public final class CollectedRankings {
     Map<Integer, CollectedRange> received = new HashMap<>();
     response.getRangesList().forEach(range -> received.put(range.getVersion().getRangeId(), range));
 
-    ranges.replaceAll(
-        (rangeId, held) -> {
-          if (held.shardId().equals(shardId) && !received.containsKey(rangeId)) {
-            ownershipChanges++;
-            return held.withoutOwner();
-          }
-          return held;
-        });
+    ranges.replaceAll((rangeId, held) -> {
+      if (held.shardId().equals(shardId) && !received.containsKey(rangeId)) {
+        ownershipChanges++;
+        return held.withoutOwner();
+      }
+      return held;
+    });
     Predicate<RankingKey> covered = covered(selected, response);
     List<String> errors = new ArrayList<>();
-    received.forEach(
-        (rangeId, collected) -> {
-          try {
-            accept(shardId, rangeId, requestedById.get(rangeId), covered, collected);
-          } catch (IllegalArgumentException corrupt) {
-            ranges.remove(rangeId);
-            ownershipChanges++;
-            errors.add("range " + rangeId + ": " + corrupt.getMessage());
-          }
-        });
+    received.forEach((rangeId, collected) -> {
+      try {
+        accept(shardId, rangeId, requestedById.get(rangeId), covered, collected);
+      } catch (IllegalArgumentException corrupt) {
+        ranges.remove(rangeId);
+        ownershipChanges++;
+        errors.add("range " + rangeId + ": " + corrupt.getMessage());
+      }
+    });
     changes++;
     return errors;
   }
@@ -206,14 +204,13 @@ public final class CollectedRankings {
     RankingKey key = RankingKey.of(window);
     boolean[] covered = {true};
     Coverage coverage =
-        forEachUsable(
-            (rangeId, held) -> {
-              parts.add(held.part(window));
-              covered[0] &= held.covers(key);
-              if (held.confirmedAtNanos() - confirmedAt[0] < 0) {
-                confirmedAt[0] = held.confirmedAtNanos();
-              }
-            });
+        forEachUsable((rangeId, held) -> {
+          parts.add(held.part(window));
+          covered[0] &= held.covers(key);
+          if (held.confirmedAtNanos() - confirmedAt[0] < 0) {
+            confirmedAt[0] = held.confirmedAtNanos();
+          }
+        });
     return new OpenWindow(
         parts, coverage, covered[0], changesBefore, confirmedAt[0] + MAX_AGE.toNanos());
   }

@@ -108,14 +108,13 @@ public final class Collector implements AutoCloseable {
   /** Starts polling immediately. Call it once. */
   public synchronized void start() {
     watch =
-        cluster.watch(
-            topology -> {
-              Set<String> changed = topology.ownersChangedSince(collected.topology());
-              collected.observe(topology);
-              pollers.keySet().removeIf(shardId -> !topology.isLive(shardId));
-              // Each move changes the topology, so polling all shards would not scale.
-              collect(shardId -> changed.contains(shardId) || !pollers.containsKey(shardId));
-            });
+        cluster.watch(topology -> {
+          Set<String> changed = topology.ownersChangedSince(collected.topology());
+          collected.observe(topology);
+          pollers.keySet().removeIf(shardId -> !topology.isLive(shardId));
+          // Each move changes the topology, so polling all shards would not scale.
+          collect(shardId -> changed.contains(shardId) || !pollers.containsKey(shardId));
+        });
     nextRoundAtNanos = loop.nanoTime() + PERIOD.toNanos();
     loop.schedule(this::round, PERIOD);
   }
@@ -202,9 +201,8 @@ public final class Collector implements AutoCloseable {
     }
     List<RankingFloor> floors = rankings.floors();
     Set<RankingKey> selected = collected.demand().select();
-    addresses.forEach(
-        (shardId, address) ->
-            pollers.computeIfAbsent(shardId, ShardPoller::new).collect(address, floors, selected));
+    addresses.forEach((shardId, address) ->
+        pollers.computeIfAbsent(shardId, ShardPoller::new).collect(address, floors, selected));
   }
 
   private static RankingId toProto(RankingKey key) {

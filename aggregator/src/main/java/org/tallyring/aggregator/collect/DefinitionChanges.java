@@ -35,12 +35,11 @@ public final class DefinitionChanges {
       Duration timeout) {
     return calls
         .toAny(method, request, timeout, ShardCalls.Retry.SAFE)
-        .whenComplete(
-            (response, failure) -> {
-              if (failure == null) {
-                namespaces.put(stored.apply(response));
-              }
-            });
+        .whenComplete((response, failure) -> {
+          if (failure == null) {
+            namespaces.put(stored.apply(response));
+          }
+        });
   }
 
   /** Forwards an idempotent call, and updates the directory unless it is a dry run. */

@@ -114,13 +114,12 @@ public final class NamespaceCache implements AutoCloseable {
           }
         },
         MAX_RELOAD_WAIT);
-    return fetched.thenApply(
-        definition -> {
-          if (!hasMetric(definition, metric)) {
-            throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
-          }
-          return definition;
-        });
+    return fetched.thenApply(definition -> {
+      if (!hasMetric(definition, metric)) {
+        throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
+      }
+      return definition;
+    });
   }
 
   /** Counts as a lookup, and returns whether {@link #resolve} would return this object at once. */
@@ -140,11 +139,10 @@ public final class NamespaceCache implements AutoCloseable {
             GetNamespaceRequest.newBuilder().setName(name).build(),
             TIMEOUT,
             ShardCalls.Retry.SAFE)
-        .thenApply(
-            response -> {
-              put(response.getNamespace());
-              return response.getNamespace();
-            });
+        .thenApply(response -> {
+          put(response.getNamespace());
+          return response.getNamespace();
+        });
   }
 
   /**

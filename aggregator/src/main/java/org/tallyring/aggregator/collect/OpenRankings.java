@@ -109,12 +109,11 @@ public final class OpenRankings {
    */
   void refresh() {
     long now = round.get();
-    merged.forEach(
-        (window, cached) -> {
-          if (now - cached.lastReadRound <= 1) {
-            current(window);
-          }
-        });
+    merged.forEach((window, cached) -> {
+      if (now - cached.lastReadRound <= 1) {
+        current(window);
+      }
+    });
   }
 
   /** Whether a query would find an up-to-date merge. */

@@ -117,18 +117,14 @@ record RangePublication(
     Map<WindowKey, RangePart> merged = new HashMap<>(rankings);
     for (RangeRanking change : changes) {
       Windows.level(change.getWindow())
-          .ifPresent(
-              level ->
-                  merged.put(
-                      new WindowKey(
-                          change.getNamespaceUid(),
-                          change.getMetric(),
-                          level,
-                          change.getStartMillis()),
-                      part(
-                          collected.getVersion().getRangeId(),
-                          collected.getVersion().getEpoch(),
-                          change)));
+          .ifPresent(level ->
+              merged.put(
+                  new WindowKey(
+                      change.getNamespaceUid(), change.getMetric(), level, change.getStartMillis()),
+                  part(
+                      collected.getVersion().getRangeId(),
+                      collected.getVersion().getEpoch(),
+                      change)));
     }
     return Map.copyOf(merged);
   }

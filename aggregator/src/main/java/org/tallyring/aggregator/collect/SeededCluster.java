@@ -37,11 +37,10 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     this.loop = loop;
     this.channels = channels;
     feed = new TopologyFeed(seeds, channels, loop, new SecureRandom());
-    feed.addListener(
-        topology -> {
-          snapshot = TopologySnapshot.of(topology.message());
-          listeners.forEach(listener -> listener.accept(snapshot));
-        });
+    feed.addListener(topology -> {
+      snapshot = TopologySnapshot.of(topology.message());
+      listeners.forEach(listener -> listener.accept(snapshot));
+    });
     feed.start();
     feed.watchShards();
   }
@@ -53,13 +52,12 @@ public final class SeededCluster implements Cluster, AutoCloseable {
 
   @Override
   public Watch watch(Consumer<TopologySnapshot> listener) {
-    loop.execute(
-        () -> {
-          listeners.add(listener);
-          if (snapshot.isKnown()) {
-            listener.accept(snapshot);
-          }
-        });
+    loop.execute(() -> {
+      listeners.add(listener);
+      if (snapshot.isKnown()) {
+        listener.accept(snapshot);
+      }
+    });
     return () -> loop.execute(() -> listeners.remove(listener));
   }
 
@@ -96,16 +94,15 @@ public final class SeededCluster implements Cluster, AutoCloseable {
 
   @Override
   public void abortCallsToSilentShards() {
-    loop.execute(
-        () -> {
-          List<String> shards = List.copyOf(snapshot.addresses().values());
-          long endsAt = loop.nanoTime() + PROBING.toNanos();
-          for (String shard : shards) {
-            feed.reachability()
-                .monitor(
-                    shard, shards, () -> loop.nanoTime() - endsAt < 0, () -> channels.abort(shard));
-          }
-        });
+    loop.execute(() -> {
+      List<String> shards = List.copyOf(snapshot.addresses().values());
+      long endsAt = loop.nanoTime() + PROBING.toNanos();
+      for (String shard : shards) {
+        feed.reachability()
+            .monitor(
+                shard, shards, () -> loop.nanoTime() - endsAt < 0, () -> channels.abort(shard));
+      }
+    });
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */

@@ -82,18 +82,17 @@ public final class ShardCalls {
     inProcessShards.put(address, shard);
     unreachableAddresses.remove(address);
     AtomicBoolean wasLive = new AtomicBoolean(true);
-    cluster.watch(
-        topology -> {
-          boolean live = topology.addresses().containsValue(address);
-          if (!live) {
-            shard.disconnect();
-          }
-          if (wasLive.getAndSet(live) && !live) {
-            // The cause may be a cut link to a shard that stays live. Calls would wait on that
-            // link.
-            cluster.abortCallsToSilentShards();
-          }
-        });
+    cluster.watch(topology -> {
+      boolean live = topology.addresses().containsValue(address);
+      if (!live) {
+        shard.disconnect();
+      }
+      if (wasLive.getAndSet(live) && !live) {
+        // The cause may be a cut link to a shard that stays live. Calls would wait on that
+        // link.
+        cluster.abortCallsToSilentShards();
+      }
+    });
   }
 
   Set<String> inProcessAddresses() {
@@ -143,23 +142,21 @@ public final class ShardCalls {
         new CallFuture<>(
             () -> call.cancel("the caller cancelled the call", null), departure::wasPossible);
     var unused =
-        future.whenComplete(
-            (message, failure) -> {
-              if (departure.wasPossible()) {
-                unreachableAddresses.remove(address);
-              } else if (!future.isCancelled()) {
-                unreachableAddresses.add(address);
-              }
-              if (failure == null) {
-                silentAddresses.remove(address);
-              } else if (!future.isCancelled()
-                  && (!departure.wasPossible()
-                      || future.isInDoubt()
-                      || Status.fromThrowable(failure).getCode()
-                          == Status.Code.DEADLINE_EXCEEDED)) {
-                silentAddresses.add(address);
-              }
-            });
+        future.whenComplete((message, failure) -> {
+          if (departure.wasPossible()) {
+            unreachableAddresses.remove(address);
+          } else if (!future.isCancelled()) {
+            unreachableAddresses.add(address);
+          }
+          if (failure == null) {
+            silentAddresses.remove(address);
+          } else if (!future.isCancelled()
+              && (!departure.wasPossible()
+                  || future.isInDoubt()
+                  || Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED)) {
+            silentAddresses.add(address);
+          }
+        });
     if (method.getType() == MethodDescriptor.MethodType.UNARY) {
       ClientCalls.asyncUnaryCall(call, request, future);
     } else {
@@ -298,12 +295,11 @@ public final class ShardCalls {
 
     void next() {
       CompletableFuture<R> attempt = call.start(addresses.next(), lastRejection != null);
-      result.whenComplete(
-          (response, failure) -> {
-            if (result.isCancelled()) {
-              attempt.cancel(false);
-            }
-          });
+      result.whenComplete((response, failure) -> {
+        if (result.isCancelled()) {
+          attempt.cancel(false);
+        }
+      });
       attempt.whenComplete(
           Tasks.guarded(
               (response, failure) -> {

@@ -49,12 +49,11 @@ public final class StatusCall {
         first
             .copy()
             .completeOnTimeout(null, HEDGE_DELAY.toMillis(), TimeUnit.MILLISECONDS)
-            .thenCompose(
-                done ->
-                    attempt(
-                        calls,
-                        addresses.stream().skip(1).limit(result.isDone() ? 0 : MAX_HEDGES),
-                        onStatus));
+            .thenCompose(done ->
+                attempt(
+                    calls,
+                    addresses.stream().skip(1).limit(result.isDone() ? 0 : MAX_HEDGES),
+                    onStatus));
     var unused = first.runAfterBoth(others, () -> result.complete(fallback.get()));
     return result;
   }
@@ -63,16 +62,15 @@ public final class StatusCall {
       ShardCalls calls, Stream<String> addresses, Consumer<GetStatusResponse> onStatus) {
     return CompletableFuture.allOf(
         addresses
-            .map(
-                address ->
-                    calls
-                        .to(
-                            address,
-                            AdminServiceGrpc.getGetStatusMethod(),
-                            GetStatusRequest.getDefaultInstance(),
-                            TIMEOUT)
-                        .thenAccept(onStatus)
-                        .exceptionally(failure -> null))
+            .map(address ->
+                calls
+                    .to(
+                        address,
+                        AdminServiceGrpc.getGetStatusMethod(),
+                        GetStatusRequest.getDefaultInstance(),
+                        TIMEOUT)
+                    .thenAccept(onStatus)
+                    .exceptionally(failure -> null))
             .toArray(CompletableFuture<?>[]::new));
   }
 

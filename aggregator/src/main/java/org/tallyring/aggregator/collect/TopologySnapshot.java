@@ -42,10 +42,8 @@ public record TopologySnapshot(
   Set<String> ownersChangedSince(TopologySnapshot earlier) {
     List<RangeOwnership> before = earlier.topology.getRangesList();
     return topology.getRangesList().stream()
-        .filter(
-            range ->
-                range.getRangeId() >= before.size()
-                    || !range.equals(before.get(range.getRangeId())))
+        .filter(range ->
+            range.getRangeId() >= before.size() || !range.equals(before.get(range.getRangeId())))
         .map(RangeOwnership::getOwner)
         .collect(Collectors.toSet());
   }

@@ -80,11 +80,10 @@ public final class ForwardedAdminService implements BindableService {
   public <Q, R> CompletableFuture<R> callForLast(MethodDescriptor<Q, R> method, Q request) {
     return calls
         .toAnyForLast(method, request)
-        .thenApply(
-            last -> {
-              evictIfRestored(last);
-              return last;
-            });
+        .thenApply(last -> {
+          evictIfRestored(last);
+          return last;
+        });
   }
 
   private <Q, R> CompletableFuture<R> forward(MethodDescriptor<Q, R> method, Q request) {
@@ -146,15 +145,13 @@ public final class ForwardedAdminService implements BindableService {
               ServerCalls.asyncUnaryCall(
                   (request, observer) -> UnaryReply.of(call(method, request), observer));
           case SERVER_STREAMING ->
-              ServerCalls.asyncServerStreamingCall(
-                  (request, observer) ->
-                      new ForwardedStream<>(cluster, calls, method, observer, this::evictIfRestored)
-                          .start(request));
+              ServerCalls.asyncServerStreamingCall((request, observer) ->
+                  new ForwardedStream<>(cluster, calls, method, observer, this::evictIfRestored)
+                      .start(request));
           default ->
-              ServerCalls.asyncBidiStreamingCall(
-                  observer ->
-                      new ForwardedStream<>(cluster, calls, method, observer, response -> {})
-                          .startBidirectional(first -> calls.anyAddress()));
+              ServerCalls.asyncBidiStreamingCall(observer ->
+                  new ForwardedStream<>(cluster, calls, method, observer, response -> {})
+                      .startBidirectional(first -> calls.anyAddress()));
         };
     service.addMethod(method, handler);
   }

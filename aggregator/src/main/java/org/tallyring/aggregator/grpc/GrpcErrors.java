@@ -112,9 +112,8 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
   private static boolean isFromDecoding(Throwable cause) {
     return Arrays.stream(cause.getStackTrace())
         .takeWhile(frame -> !frame.getClassName().startsWith("org.tallyring."))
-        .anyMatch(
-            frame ->
-                frame.getClassName().endsWith(".UnaryDecoderInput")
-                    || frame.getMethodName().equals("deserializeProto"));
+        .anyMatch(frame ->
+            frame.getClassName().endsWith(".UnaryDecoderInput")
+                || frame.getMethodName().equals("deserializeProto"));
   }
 }

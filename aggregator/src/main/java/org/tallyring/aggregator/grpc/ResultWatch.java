@@ -68,12 +68,11 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
         queries
             .run(request, Function.identity())
             .thenAccept(watch::begin)
-            .exceptionally(
-                failure -> {
-                  Tasks.logIfUnexpected(failure);
-                  watch.failed(failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              Tasks.logIfUnexpected(failure);
+              watch.failed(failure);
+              return null;
+            });
   }
 
   private void begin(QueryResponse first) {

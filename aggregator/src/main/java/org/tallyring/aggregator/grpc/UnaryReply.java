@@ -29,18 +29,16 @@ final class UnaryReply {
     }
     var unused =
         future
-            .thenAccept(
-                response -> {
-                  observer.onNext(response);
-                  observer.onCompleted();
-                })
-            .whenComplete(
-                (sent, failure) -> {
-                  if (failure != null && !future.isCancelled()) {
-                    Tasks.logIfUnexpected(failure);
-                    observer.onError(Errors.fromProto(Errors.toProto(failure)));
-                  }
-                });
+            .thenAccept(response -> {
+              observer.onNext(response);
+              observer.onCompleted();
+            })
+            .whenComplete((sent, failure) -> {
+              if (failure != null && !future.isCancelled()) {
+                Tasks.logIfUnexpected(failure);
+                observer.onError(Errors.fromProto(Errors.toProto(failure)));
+              }
+            });
   }
 
   /**

@@ -53,10 +53,9 @@ final class CachedScans {
   private boolean isCollected(QueryPlan plan) {
     return Arrays.stream(WindowLevel.values())
         .filter(WindowLevel::isWindow)
-        .allMatch(
-            level ->
-                collected.covers(
-                    new RankingKey(plan.namespace().getUid(), plan.metric().getName(), level)));
+        .allMatch(level ->
+            collected.covers(
+                new RankingKey(plan.namespace().getUid(), plan.metric().getName(), level)));
   }
 
   /** Counts how often time has returned. A window that was final before that is open again. */
@@ -138,13 +137,11 @@ final class CachedScans {
                 abandoned,
                 shared -> scans.run(built, shared))
             : scans.run(built, abandoned);
-    return result.thenApply(
-        found -> {
-          if (found.response().getNotKeptCount() > 0) {
-            throw new ExpiredBucketsException(
-                Intervals.fromProto(found.response().getNotKeptList()));
-          }
-          return found;
-        });
+    return result.thenApply(found -> {
+      if (found.response().getNotKeptCount() > 0) {
+        throw new ExpiredBucketsException(Intervals.fromProto(found.response().getNotKeptList()));
+      }
+      return found;
+    });
   }
 }

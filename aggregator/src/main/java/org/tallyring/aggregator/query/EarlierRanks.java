@@ -51,12 +51,11 @@ record EarlierRanks(QueryPlan plan, QueryScans scans) {
         ScanRequest.newBuilder().setPlan(earlier.scan()).setRows(RowSelection.newBuilder().setK(k));
     return scans
         .scan(earlier, request)
-        .thenApply(
-            found ->
-                scans.result(
-                    earlier,
-                    found,
-                    KeyRows.top(plan, found.response(), k, PageCursor.getDefaultInstance())));
+        .thenApply(found ->
+            scans.result(
+                earlier,
+                found,
+                KeyRows.top(plan, found.response(), k, PageCursor.getDefaultInstance())));
   }
 
   /** Adds the earlier ranks of present keys that were not among the leaders. */
@@ -86,28 +85,23 @@ record EarlierRanks(QueryPlan plan, QueryScans scans) {
     TimedScan time = leaders.time();
     return scans
         .lookUp(time, keys)
-        .thenCompose(
-            lookup -> {
-              List<Probe> probes =
-                  KeyRows.probes(
-                      lookup, (group, key) -> missing.getOrDefault(group, Set.of()).contains(key));
-              return probes.isEmpty()
-                  ? CompletableFuture.completedFuture(leaders)
-                  : scans
-                      .positions(time, probes, 0)
-                      .thenApply(
-                          found -> {
-                            Map<GroupId, List<QueryRow>> rows =
-                                KeyRows.concat(
-                                    leaders.keyRows(),
-                                    KeyRows.located(plan, probes, found.response()));
-                            return found.response().getRangesCount()
-                                    < leaders.scan().getRangesCount()
-                                ? scans.result(time, found, rows)
-                                : new PeriodResult(
-                                    time, leaders.scan(), rows, leaders.rangesTotal());
-                          });
-            });
+        .thenCompose(lookup -> {
+          List<Probe> probes =
+              KeyRows.probes(
+                  lookup, (group, key) -> missing.getOrDefault(group, Set.of()).contains(key));
+          return probes.isEmpty()
+              ? CompletableFuture.completedFuture(leaders)
+              : scans
+                  .positions(time, probes, 0)
+                  .thenApply(found -> {
+                    Map<GroupId, List<QueryRow>> rows =
+                        KeyRows.concat(
+                            leaders.keyRows(), KeyRows.located(plan, probes, found.response()));
+                    return found.response().getRangesCount() < leaders.scan().getRangesCount()
+                        ? scans.result(time, found, rows)
+                        : new PeriodResult(time, leaders.scan(), rows, leaders.rangesTotal());
+                  });
+        });
   }
 
   /**

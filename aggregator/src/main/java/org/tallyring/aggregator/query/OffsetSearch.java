@@ -42,12 +42,10 @@ record OffsetSearch(
     return read.apply(rows.build())
         .thenApply(
             group -> group.getRows(group.getRowsCount() - 1).toBuilder().clearCounts().build())
-        .thenCompose(
-            last ->
-                position(last, false)
-                    .thenCompose(
-                        before ->
-                            from(cursor.toBuilder().setLast(last).setRows(before + 1).build())));
+        .thenCompose(last ->
+            position(last, false)
+                .thenCompose(
+                    before -> from(cursor.toBuilder().setLast(last).setRows(before + 1).build())));
   }
 
   private CompletableFuture<Long> position(KeyRow row, boolean equalTies) {

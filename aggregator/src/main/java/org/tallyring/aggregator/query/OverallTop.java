@@ -34,16 +34,15 @@ record OverallTop(QueryPlan plan, QueryScans scans) {
     TimedScan earlier = time.earlier();
     return scans
         .scan(time, whole)
-        .thenCompose(
-            top -> {
-              scans.requireAnyRange(top);
-              CompletableFuture<PeriodResult> present = lines(time, top.response());
-              return earlier == null
-                  ? present.thenApply(lines -> ResultTree.build(plan, lines, null, none))
-                  : present.thenCombine(
-                      lines(earlier, top.response()),
-                      (lines, compared) -> ResultTree.build(plan, lines, compared, none));
-            });
+        .thenCompose(top -> {
+          scans.requireAnyRange(top);
+          CompletableFuture<PeriodResult> present = lines(time, top.response());
+          return earlier == null
+              ? present.thenApply(lines -> ResultTree.build(plan, lines, null, none))
+              : present.thenCombine(
+                  lines(earlier, top.response()),
+                  (lines, compared) -> ResultTree.build(plan, lines, compared, none));
+        });
   }
 
   /**

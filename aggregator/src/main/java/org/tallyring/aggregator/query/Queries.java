@@ -127,31 +127,28 @@ public final class Queries {
     Supplier<CompletableFuture<QueryResponse>> attempt =
         () ->
             CompletableFuture.completedFuture(request)
-                .thenCompose(
-                    same ->
-                        RankRounds.accepts(request)
-                            ? ranks.run(request, abandoned)
-                            : run(request, sample, onCollected, abandoned));
+                .thenCompose(same ->
+                    RankRounds.accepts(request)
+                        ? ranks.run(request, abandoned)
+                        : run(request, sample, onCollected, abandoned));
     CompletableFuture<R> result =
         (RequestChecks.allowsPartial(request)
                 ? attempt.get()
                 : rangeWait.run(attempt, timeout, abandoned))
-            .whenComplete(
-                (response, failure) -> {
-                  if (measured && failure == null) {
-                    sample.succeeded(response.getLabel());
-                  } else if (measured) {
-                    sample.failed(Status.fromThrowable(failure).getCode());
-                  }
-                })
+            .whenComplete((response, failure) -> {
+              if (measured && failure == null) {
+                sample.succeeded(response.getLabel());
+              } else if (measured) {
+                sample.failed(Status.fromThrowable(failure).getCode());
+              }
+            })
             .thenApply(conversion);
     var unused =
-        result.whenComplete(
-            (converted, failure) -> {
-              if (result.isCancelled()) {
-                abandoned.complete(null);
-              }
-            });
+        result.whenComplete((converted, failure) -> {
+          if (result.isCancelled()) {
+            abandoned.complete(null);
+          }
+        });
     return result;
   }
 
@@ -209,24 +206,20 @@ public final class Queries {
     onCollected.accept(null);
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::plan)
-        .thenCompose(
-            plan ->
-                lookUp(plan, abandoned)
-                    .orElseGet(
-                        () ->
-                            freshRankings(plan)
-                                .thenCompose(
-                                    fresh ->
-                                        scan(plan, sample, onCollected, abandoned, MAX_ROUNDS)))
-                    .thenApply(response -> ResultScales.add(plan, response)))
-        .thenApply(
-            response -> {
-              if (!RequestChecks.allowsPartial(request)) {
-                requireComplete(response.getLabel());
-                requireComplete(response.getCompared().getLabel());
-              }
-              return response;
-            });
+        .thenCompose(plan ->
+            lookUp(plan, abandoned)
+                .orElseGet(() ->
+                    freshRankings(plan)
+                        .thenCompose(
+                            fresh -> scan(plan, sample, onCollected, abandoned, MAX_ROUNDS)))
+                .thenApply(response -> ResultScales.add(plan, response)))
+        .thenApply(response -> {
+          if (!RequestChecks.allowsPartial(request)) {
+            requireComplete(response.getLabel());
+            requireComplete(response.getCompared().getLabel());
+          }
+          return response;
+        });
   }
 
   /** Ranks use nothing that is collected, so they do not keep the shards publishing. */
@@ -243,20 +236,18 @@ public final class Queries {
     }
     return namespaces
         .resolve(request.getNamespace(), request.getMetric())
-        .thenCompose(
-            namespace -> {
-              try {
-                return CompletableFuture.completedFuture(
-                    QueryValidator.validate(request, namespace));
-              } catch (StatusRuntimeException invalid) {
-                if (Errors.reasonOf(invalid) != ErrorReason.ERROR_REASON_METRIC_NOT_FOUND) {
-                  throw invalid;
-                }
-                return namespaces
-                    .reload(namespace.getName())
-                    .thenApply(newest -> QueryValidator.validate(request, newest));
-              }
-            });
+        .thenCompose(namespace -> {
+          try {
+            return CompletableFuture.completedFuture(QueryValidator.validate(request, namespace));
+          } catch (StatusRuntimeException invalid) {
+            if (Errors.reasonOf(invalid) != ErrorReason.ERROR_REASON_METRIC_NOT_FOUND) {
+              throw invalid;
+            }
+            return namespaces
+                .reload(namespace.getName())
+                .thenApply(newest -> QueryValidator.validate(request, newest));
+          }
+        });
   }
 
   private Optional<CompletableFuture<QueryResponse>> lookUp(
@@ -270,10 +261,9 @@ public final class Queries {
             .setMetric(plan.metric().getName())
             .build();
     return DirectLookups.counts(request)
-        .map(
-            lookup ->
-                callOwner(request, CounterServiceGrpc.getGetCountsMethod(), lookup, abandoned)
-                    .thenApply(counts -> DirectLookups.result(request, counts)));
+        .map(lookup ->
+            callOwner(request, CounterServiceGrpc.getGetCountsMethod(), lookup, abandoned)
+                .thenApply(counts -> DirectLookups.result(request, counts)));
   }
 
   private <Q, R> CompletableFuture<R> callOwner(
@@ -313,36 +303,32 @@ public final class Queries {
     }
     QueryRun run = new QueryRun(plan, scans, now, cursor, abandoned);
     return run.timeline(kept)
-        .thenCompose(
-            timeline ->
-                run.time(timeline)
-                    .thenCompose(
-                        time -> {
-                          sample.of(time.state());
-                          return openWindows
-                              .result(
-                                  plan,
-                                  time,
-                                  ranking ->
-                                      onCollected.accept(() -> maxAgeNanos(plan, now, ranking)))
-                              .map(CompletableFuture::completedFuture)
-                              .orElseGet(() -> run.response(timeline, time));
-                        }))
-        .exceptionallyCompose(
-            failure -> {
-              if (!(Errors.unwrap(failure) instanceof ExpiredBucketsException expired)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              if (!firstPage) {
-                throw RankingPages.cursorExpired();
-              }
-              if (rounds == 1) {
-                throw QueryScans.incomplete(
-                    "some ranges no longer retain the buckets of the requested time; retry");
-              }
-              retention.learn(plan, expired.kept());
-              return scan(plan, sample, onCollected, abandoned, rounds - 1);
-            });
+        .thenCompose(timeline ->
+            run.time(timeline)
+                .thenCompose(time -> {
+                  sample.of(time.state());
+                  return openWindows
+                      .result(
+                          plan,
+                          time,
+                          ranking -> onCollected.accept(() -> maxAgeNanos(plan, now, ranking)))
+                      .map(CompletableFuture::completedFuture)
+                      .orElseGet(() -> run.response(timeline, time));
+                }))
+        .exceptionallyCompose(failure -> {
+          if (!(Errors.unwrap(failure) instanceof ExpiredBucketsException expired)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          if (!firstPage) {
+            throw RankingPages.cursorExpired();
+          }
+          if (rounds == 1) {
+            throw QueryScans.incomplete(
+                "some ranges no longer retain the buckets of the requested time; retry");
+          }
+          retention.learn(plan, expired.kept());
+          return scan(plan, sample, onCollected, abandoned, rounds - 1);
+        });
   }
 
   private static void requireComplete(AnswerLabel label) {

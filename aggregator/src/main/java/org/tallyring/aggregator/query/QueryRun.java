@@ -50,14 +50,12 @@ final class QueryRun {
     }
     return scans
         .extent(List.of())
-        .thenApply(
-            found ->
-                Timeline.of(
-                    plan,
-                    nowMillis,
-                    kept,
-                    Optional.of(
-                        Extent.of(scans.checked(found).response(), plan.width(), nowMillis))));
+        .thenApply(found ->
+            Timeline.of(
+                plan,
+                nowMillis,
+                kept,
+                Optional.of(Extent.of(scans.checked(found).response(), plan.width(), nowMillis))));
   }
 
   /** Resolves the query's time. A trend first learns what is usual, from scans that stay cached. */
@@ -69,18 +67,16 @@ final class QueryRun {
     RowSelection none = RowSelection.getDefaultInstance();
     return read(trend.totalsScan(), none)
         .thenApply(trend::baseline)
-        .thenCompose(
-            baseline ->
-                read(Optional.of(baseline.sampleScan()), TrendBaseline.sampledRows())
-                    .thenCombine(read(baseline.shareScan(), none), baseline::plan));
+        .thenCompose(baseline ->
+            read(Optional.of(baseline.sampleScan()), TrendBaseline.sampledRows())
+                .thenCombine(read(baseline.shareScan(), none), baseline::plan));
   }
 
   private CompletableFuture<ScanResponse> read(Optional<TimedScan> time, RowSelection rows) {
-    return time.map(
-            each ->
-                scans
-                    .scan(each, ScanRequest.newBuilder().setPlan(each.scan()).setRows(rows))
-                    .thenApply(found -> scans.checked(found).response()))
+    return time.map(each ->
+            scans
+                .scan(each, ScanRequest.newBuilder().setPlan(each.scan()).setRows(rows))
+                .thenApply(found -> scans.checked(found).response()))
         .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()));
   }
 

@@ -83,13 +83,12 @@ record QueryScans(
             .setRowOnly(RequestChecks.hasRanks(plan.request()))
             .setRows(RowSelection.newBuilder().setK(keys.size()));
     return scan(time, request)
-        .thenApply(
-            found -> {
-              if (!found.isComplete()) {
-                throw DirectLookups.noOwner();
-              }
-              return found.response();
-            });
+        .thenApply(found -> {
+          if (!found.isComplete()) {
+            throw DirectLookups.noOwner();
+          }
+          return found.response();
+        });
   }
 
   CompletableFuture<ClusterScans.Result> positions(

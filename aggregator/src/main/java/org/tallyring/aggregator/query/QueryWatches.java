@@ -150,17 +150,16 @@ public final class QueryWatches {
       }
       queries
           .rerun(request)
-          .whenComplete(
-              (result, failure) -> {
-                loop.schedule(this::poll, PERIOD);
-                if (failure == null) {
-                  succeededAtNanos = loop.nanoTime();
-                  notifyWatchers(result, Math.min(watchers.size(), MAX_NOTIFIED_PER_RESULT));
-                } else if (!pauses(failure)) {
-                  Tasks.logIfUnexpected(failure);
-                  watchers.forEach(watcher -> watcher.failed(failure));
-                }
-              });
+          .whenComplete((result, failure) -> {
+            loop.schedule(this::poll, PERIOD);
+            if (failure == null) {
+              succeededAtNanos = loop.nanoTime();
+              notifyWatchers(result, Math.min(watchers.size(), MAX_NOTIFIED_PER_RESULT));
+            } else if (!pauses(failure)) {
+              Tasks.logIfUnexpected(failure);
+              watchers.forEach(watcher -> watcher.failed(failure));
+            }
+          });
     }
 
     private boolean pauses(Throwable failure) {

@@ -43,16 +43,15 @@ record RangeWait(Scheduler scheduler, LongSupplier nanoClock) {
       long endNanos, Supplier<CompletableFuture<R>> attempt, CompletableFuture<?> abandoned) {
     return attempt
         .get()
-        .exceptionallyCompose(
-            failure -> {
-              if (Errors.reasonOf(failure) != ErrorReason.ERROR_REASON_INCOMPLETE
-                  || endNanos - nanoClock.getAsLong() < RETRY_DELAY.toNanos()
-                  || abandoned.isDone()) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              CompletableFuture<Void> pause = new CompletableFuture<>();
-              scheduler.schedule(() -> pause.complete(null), RETRY_DELAY);
-              return pause.thenCompose(over -> runUntil(endNanos, attempt, abandoned));
-            });
+        .exceptionallyCompose(failure -> {
+          if (Errors.reasonOf(failure) != ErrorReason.ERROR_REASON_INCOMPLETE
+              || endNanos - nanoClock.getAsLong() < RETRY_DELAY.toNanos()
+              || abandoned.isDone()) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          CompletableFuture<Void> pause = new CompletableFuture<>();
+          scheduler.schedule(() -> pause.complete(null), RETRY_DELAY);
+          return pause.thenCompose(over -> runUntil(endNanos, attempt, abandoned));
+        });
   }
 }

@@ -41,19 +41,17 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
         keys.isEmpty()
             ? CompletableFuture.completedFuture(ScanResponse.getDefaultInstance())
             : scans.lookUp(time, keys);
-    return values.thenCompose(
-        lookup ->
-            locate(time, lookup, neighbors)
-                .thenCombine(
-                    unranked(time, keys, lookup),
-                    (located, unranked) ->
-                        scans.result(
-                            time,
-                            noNewerThan(lookup, located.positions()),
-                            KeyRows.concat(
-                                KeyRows.located(
-                                    plan, located.probes(), located.positions().response()),
-                                unranked))));
+    return values.thenCompose(lookup ->
+        locate(time, lookup, neighbors)
+            .thenCombine(
+                unranked(time, keys, lookup),
+                (located, unranked) ->
+                    scans.result(
+                        time,
+                        noNewerThan(lookup, located.positions()),
+                        KeyRows.concat(
+                            KeyRows.located(plan, located.probes(), located.positions().response()),
+                            unranked))));
   }
 
   private record Located(List<Probe> probes, ClusterScans.Result positions) {}
@@ -64,25 +62,21 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
         plan.request().getRanksOfCount() > 0
             ? rows
             : rows.stream()
-                .map(
-                    probe ->
-                        probe.toBuilder()
-                            .setRow(probe.getRow().toBuilder().setCurrent(true))
-                            .build())
+                .map(probe ->
+                    probe.toBuilder().setRow(probe.getRow().toBuilder().setCurrent(true)).build())
                 .toList();
     return scans
         .positions(time, probes, neighbors)
-        .thenCompose(
-            found -> {
-              if (neighbors == 0 || !plan.hasEqualTies()) {
-                return CompletableFuture.completedFuture(new Located(probes, found));
-              }
-              // A neighbor may share its rank with keys that are not returned.
-              List<Probe> all = KeyRows.withNeighbors(probes, found.response());
-              return scans
-                  .positions(time, all, 0)
-                  .thenApply(ranks -> new Located(all, noNewerThan(found.response(), ranks)));
-            });
+        .thenCompose(found -> {
+          if (neighbors == 0 || !plan.hasEqualTies()) {
+            return CompletableFuture.completedFuture(new Located(probes, found));
+          }
+          // A neighbor may share its rank with keys that are not returned.
+          List<Probe> all = KeyRows.withNeighbors(probes, found.response());
+          return scans
+              .positions(time, all, 0)
+              .thenApply(ranks -> new Located(all, noNewerThan(found.response(), ranks)));
+        });
   }
 
   /**

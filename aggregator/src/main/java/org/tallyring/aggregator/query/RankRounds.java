@@ -65,18 +65,17 @@ final class RankRounds {
     return queries
         .apply(all.build(), abandoned)
         .thenAccept(response -> split(response, ranks))
-        .exceptionally(
-            failure -> {
-              for (Rank rank : ranks) {
-                // Only this error concerns some keys and not the others.
-                if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE) {
-                  var unused = alone(ranking, rank);
-                } else {
-                  rank.result().completeExceptionally(failure);
-                }
-              }
-              return null;
-            });
+        .exceptionally(failure -> {
+          for (Rank rank : ranks) {
+            // Only this error concerns some keys and not the others.
+            if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE) {
+              var unused = alone(ranking, rank);
+            } else {
+              rank.result().completeExceptionally(failure);
+            }
+          }
+          return null;
+        });
   }
 
   private CompletableFuture<?> alone(QueryRequest ranking, Rank rank) {

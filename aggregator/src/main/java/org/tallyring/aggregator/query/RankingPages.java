@@ -55,15 +55,13 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
     }
     return scans
         .scan(time, request)
-        .thenApply(
-            found ->
-                new Page(
-                    scans.result(
-                        time,
-                        found,
-                        KeyRows.top(
-                            plan, found.response(), plan.k(), PageCursor.getDefaultInstance())),
-                    cursor));
+        .thenApply(found ->
+            new Page(
+                scans.result(
+                    time,
+                    found,
+                    KeyRows.top(plan, found.response(), plan.k(), PageCursor.getDefaultInstance())),
+                cursor));
   }
 
   /**
@@ -80,27 +78,26 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                     .setPlan(time.scan())
                     .setPinId(after.getPinId())
                     .setRows(rows)))
-        .thenApply(
-            found -> {
-              BitSet missing = new BitSet();
-              missing.set(0, scans.cache().rangeCount());
-              found.response().getRangesList().forEach(range -> missing.clear(range.getRangeId()));
-              PeriodResult result =
-                  scans.result(time, found, KeyRows.top(plan, found.response(), k, after));
-              return new Page(
-                  new PeriodResult(
-                      time,
-                      result.scan(),
-                      result.keyRows(),
-                      plan.request().getKeysCount() > 0
-                          ? found.rangesTotal()
-                          : scans.cache().rangeCount()),
-                  after.toBuilder()
-                      .setPinId(found.pinId())
-                      .setPinnedGroups(!plan.isOneRanking())
-                      .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
-                      .build());
-            });
+        .thenApply(found -> {
+          BitSet missing = new BitSet();
+          missing.set(0, scans.cache().rangeCount());
+          found.response().getRangesList().forEach(range -> missing.clear(range.getRangeId()));
+          PeriodResult result =
+              scans.result(time, found, KeyRows.top(plan, found.response(), k, after));
+          return new Page(
+              new PeriodResult(
+                  time,
+                  result.scan(),
+                  result.keyRows(),
+                  plan.request().getKeysCount() > 0
+                      ? found.rangesTotal()
+                      : scans.cache().rangeCount()),
+              after.toBuilder()
+                  .setPinId(found.pinId())
+                  .setPinnedGroups(!plan.isOneRanking())
+                  .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
+                  .build());
+        });
   }
 
   /** Drops the first rows of a first page. */
@@ -133,21 +130,20 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
       return page(time, cursor, offset + plan.k()).thenApply(page -> withoutFirst(offset, page));
     }
     return page(time, cursor, 0)
-        .thenCompose(
-            empty -> {
-              ScanResponse pinned = empty.result().scan();
-              if (pinned.getGroups(0).getKeys() <= plan.request().getOffset()) {
-                return CompletableFuture.completedFuture(empty);
-              }
-              return new OffsetSearch(
-                      plan,
-                      pinned.getRangesCount(),
-                      rows ->
-                          scanPinned(time, empty.cursor(), rows)
-                              .thenApply(found -> found.response().getGroups(0)))
-                  .from(empty.cursor())
-                  .thenCompose(before -> page(time, before, plan.k()));
-            });
+        .thenCompose(empty -> {
+          ScanResponse pinned = empty.result().scan();
+          if (pinned.getGroups(0).getKeys() <= plan.request().getOffset()) {
+            return CompletableFuture.completedFuture(empty);
+          }
+          return new OffsetSearch(
+                  plan,
+                  pinned.getRangesCount(),
+                  rows ->
+                      scanPinned(time, empty.cursor(), rows)
+                          .thenApply(found -> found.response().getGroups(0)))
+              .from(empty.cursor())
+              .thenCompose(before -> page(time, before, plan.k()));
+        });
   }
 
   private CompletableFuture<ClusterScans.Result> scanPinned(
@@ -167,11 +163,10 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                 .setPinned(true)
                 .addAllRanges(ranges)
                 .setRows(rows))
-        .thenCompose(
-            found ->
-                found.isComplete()
-                    ? CompletableFuture.completedFuture(found)
-                    : failPage(ranges, found));
+        .thenCompose(found ->
+            found.isComplete()
+                ? CompletableFuture.completedFuture(found)
+                : failPage(ranges, found));
   }
 
   /**
@@ -184,12 +179,11 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
     found.response().getRangesList().forEach(range -> missing.remove(range.getRangeId()));
     return scans
         .extent(missing)
-        .thenApply(
-            served -> {
-              throw served.response().getRangesCount() > 0
-                  ? cursorExpired()
-                  : QueryScans.incomplete("a range of the first page is unavailable; retry");
-            });
+        .thenApply(served -> {
+          throw served.response().getRangesCount() > 0
+              ? cursorExpired()
+              : QueryScans.incomplete("a range of the first page is unavailable; retry");
+        });
   }
 
   static RuntimeException cursorExpired() {

@@ -152,14 +152,13 @@ public final class AggregatorServer implements AutoCloseable {
             .http2MaxResetFramesPerWindow(limits.maxResets(), ServerLimits.RESET_WINDOW_SECONDS)
             // Streams are unbounded. RestLimit bounds the other gRPC calls, with a gRPC status.
             .maxRequestLength(0)
-            .childChannelPipelineCustomizer(
-                pipeline ->
-                    ProtocolSetup.install(
-                        pipeline,
-                        security.certificates() != null,
-                        newConnections.reachedLoop(pipeline.channel()),
-                        new EarlyRejections(services.entrance(), security),
-                        shutdown::track))
+            .childChannelPipelineCustomizer(pipeline ->
+                ProtocolSetup.install(
+                    pipeline,
+                    security.certificates() != null,
+                    newConnections.reachedLoop(pipeline.channel()),
+                    new EarlyRejections(services.entrance(), security),
+                    shutdown::track))
             .service(
                 GrpcService.builder()
                     .addServices(services.grpcServices())
@@ -250,13 +249,12 @@ public final class AggregatorServer implements AutoCloseable {
     return Server.builder()
         .https(address)
         .tls(new KeyManagerFactoryWrapper(requireNonNull(certificates.keyManager())))
-        .tlsCustomizer(
-            context -> {
-              TrustManager accepted = certificates.trustManager();
-              if (accepted != null) {
-                context.trustManager(accepted).clientAuth(ClientAuth.OPTIONAL);
-              }
-            });
+        .tlsCustomizer(context -> {
+          TrustManager accepted = certificates.trustManager();
+          if (accepted != null) {
+            context.trustManager(accepted).clientAuth(ClientAuth.OPTIONAL);
+          }
+        });
   }
 
   /**

@@ -90,11 +90,10 @@ public final class AggregatorServices implements AutoCloseable {
     cluster =
         new SeededCluster(
             config.seeds(),
-            new ShardChannels(
-                address ->
-                    Grpc.newChannelBuilder(address, config.security().peers().forChannel())
-                        .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
-                        .intercept(new CallerPropagation())),
+            new ShardChannels(address ->
+                Grpc.newChannelBuilder(address, config.security().peers().forChannel())
+                    .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
+                    .intercept(new CallerPropagation())),
             loop);
     calls = new ShardCalls(cluster, requestLoops);
     writes = new RecordCalls(cluster, calls);

@@ -32,20 +32,19 @@ record BookiesResource(ForwardedAdminService admin) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
         .call(AdminServiceGrpc.getListBookiesMethod(), ListBookiesRequest.getDefaultInstance())
-        .thenApply(
-            response -> {
-              ObjectNode document = Json.object();
-              ArrayNode rows = document.putArray("bookies");
-              for (Bookie bookie : response.getBookiesList()) {
-                rows.addObject()
-                    .put("bookie", bookie.getId())
-                    .put("address", bookie.getAddress())
-                    .put("zone", bookie.getZone())
-                    .put("state", bookie.getState().name().replace("BOOKIE_STATE_", ""))
-                    .put("problem", bookie.getProblem());
-              }
-              return parameters.reply().with(document);
-            });
+        .thenApply(response -> {
+          ObjectNode document = Json.object();
+          ArrayNode rows = document.putArray("bookies");
+          for (Bookie bookie : response.getBookiesList()) {
+            rows.addObject()
+                .put("bookie", bookie.getId())
+                .put("address", bookie.getAddress())
+                .put("zone", bookie.getZone())
+                .put("state", bookie.getState().name().replace("BOOKIE_STATE_", ""))
+                .put("problem", bookie.getProblem());
+          }
+          return parameters.reply().with(document);
+        });
   }
 
   /** Lets a bookie continue without the entries that it cannot repair. */
@@ -95,14 +94,13 @@ record BookiesResource(ForwardedAdminService admin) {
                 .setBookieId(bookie)
                 .setReplace(parameters.flag("replace"))
                 .build())
-        .thenApply(
-            response ->
-                parameters
-                    .reply()
-                    .with(
-                        Json.object()
-                            .put("bookie", bookie)
-                            .put("ledgers_left", response.getLedgersLeft())
-                            .put("removed", response.getLedgersLeft() == 0)));
+        .thenApply(response ->
+            parameters
+                .reply()
+                .with(
+                    Json.object()
+                        .put("bookie", bookie)
+                        .put("ledgers_left", response.getLedgersLeft())
+                        .put("removed", response.getLedgersLeft() == 0)));
   }
 }

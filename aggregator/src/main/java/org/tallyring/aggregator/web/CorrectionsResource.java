@@ -70,14 +70,13 @@ record CorrectionsResource(ForwardedAdminService admin) {
             ? admin.call(
                 AdminServiceGrpc.getDeleteMetricKeysMethod(), KeyDeletions.from(metric, keys))
             : admin.call(AdminServiceGrpc.getDeleteKeysMethod(), keys);
-    return response.thenApply(
-        deleted -> {
-          ObjectNode document =
-              Json.object().put(DRY_RUN, request.getDryRun()).put("keys", deleted.getKeys());
-          ArrayNode examples = document.putArray("examples");
-          deleted.getExamplesList().forEach(key -> examples.add(key.toStringUtf8()));
-          return parameters.reply().with(document);
-        });
+    return response.thenApply(deleted -> {
+      ObjectNode document =
+          Json.object().put(DRY_RUN, request.getDryRun()).put("keys", deleted.getKeys());
+      ArrayNode examples = document.putArray("examples");
+      deleted.getExamplesList().forEach(key -> examples.add(key.toStringUtf8()));
+      return parameters.reply().with(document);
+    });
   }
 
   /** Changes the retention, lateness, event id horizon or key TTL. */

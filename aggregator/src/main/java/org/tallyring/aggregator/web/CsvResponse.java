@@ -52,17 +52,15 @@ final class CsvResponse {
         };
     return nextPage
         .get()
-        .exceptionallyCompose(
-            failure ->
-                ranking.recover(failure) ? nextPage.get() : CompletableFuture.failedFuture(failure))
-        .thenApply(
-            first -> {
-              HttpResponseWriter writer = HttpResponse.streaming();
-              writer.write(headers(first));
-              writer.write(start(first));
-              writeRemaining(context, writer, ranking, nextPage);
-              return writer;
-            });
+        .exceptionallyCompose(failure ->
+            ranking.recover(failure) ? nextPage.get() : CompletableFuture.failedFuture(failure))
+        .thenApply(first -> {
+          HttpResponseWriter writer = HttpResponse.streaming();
+          writer.write(headers(first));
+          writer.write(start(first));
+          writeRemaining(context, writer, ranking, nextPage);
+          return writer;
+        });
   }
 
   private void writeRemaining(

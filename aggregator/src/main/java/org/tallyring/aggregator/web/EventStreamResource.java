@@ -43,10 +43,9 @@ record EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lif
     for (String kind : parameters.names("kinds")) {
       request.addKinds(
           EventText.kind(kind)
-              .orElseThrow(
-                  () ->
-                      Parameters.bad(
-                          "kinds", kind + " (expected: event kinds, such as threshold_exceeded)")));
+              .orElseThrow(() ->
+                  Parameters.bad(
+                      "kinds", kind + " (expected: event kinds, such as threshold_exceeded)")));
     }
     String address = calls.anyAddress();
     if (address == null) {
@@ -57,11 +56,10 @@ record EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lif
     AdminServiceGrpc.newStub(cluster.channel(address)).watchEvents(request.build(), stream);
     return stream
         .started()
-        .thenApply(
-            response -> {
-              lifetime.limit(context, stream::close);
-              return response;
-            });
+        .thenApply(response -> {
+          lifetime.limit(context, stream::close);
+          return response;
+        });
   }
 
   private static double rate(String text) {

@@ -29,14 +29,13 @@ record IncidentsResource(ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getListIncidentsMethod(),
             ListIncidentsRequest.newBuilder().setNamespace(namespace).build())
-        .thenApply(
-            response -> {
-              ObjectNode document = Json.object();
-              ArrayNode rows = document.putArray("incidents");
-              for (OpenIncident incident : response.getIncidentsList()) {
-                EventText.fields(incident).forEach(rows.addObject()::putPOJO);
-              }
-              return parameters.reply().with(document.put("omitted", response.getOmitted()));
-            });
+        .thenApply(response -> {
+          ObjectNode document = Json.object();
+          ArrayNode rows = document.putArray("incidents");
+          for (OpenIncident incident : response.getIncidentsList()) {
+            EventText.fields(incident).forEach(rows.addObject()::putPOJO);
+          }
+          return parameters.reply().with(document.put("omitted", response.getOmitted()));
+        });
   }
 }

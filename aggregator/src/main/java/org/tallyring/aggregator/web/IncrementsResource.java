@@ -42,13 +42,12 @@ record IncrementsResource(ForwardedAdminService admin) {
     Caller caller = RestAuthorizer.callerOf(context);
     return admin
         .call(AdminServiceGrpc.getListIncrementsMethod(), request.build())
-        .thenApply(
-            page ->
-                parameters
-                    .reply()
-                    .with(
-                        Json.of(
-                            IncrementsDocument.of(
-                                request.build(), ResponseFilter.visibleTo(caller, page)))));
+        .thenApply(page ->
+            parameters
+                .reply()
+                .with(
+                    Json.of(
+                        IncrementsDocument.of(
+                            request.build(), ResponseFilter.visibleTo(caller, page)))));
   }
 }

@@ -35,13 +35,12 @@ record MetricsResource(ForwardedAdminService admin) {
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
     return stats(namespace)
-        .thenApply(
-            stats -> {
-              ObjectNode document = Json.object();
-              ArrayNode metrics = document.putArray("metrics");
-              stats.getMetricsList().forEach(metric -> write(metrics.addObject(), metric));
-              return parameters.reply().with(withRanges(document, stats));
-            });
+        .thenApply(stats -> {
+          ObjectNode document = Json.object();
+          ArrayNode metrics = document.putArray("metrics");
+          stats.getMetricsList().forEach(metric -> write(metrics.addObject(), metric));
+          return parameters.reply().with(withRanges(document, stats));
+        });
   }
 
   @Get("/v1/namespaces/{namespace}/metrics/{metric}")
@@ -52,18 +51,17 @@ record MetricsResource(ForwardedAdminService admin) {
       @Param("metric") String metric) {
     Parameters parameters = new Parameters(context, List.of());
     return stats(namespace)
-        .thenApply(
-            stats -> {
-              for (MetricStats each : stats.getMetricsList()) {
-                if (each.getMetric().getName().equals(metric)) {
-                  ObjectNode document = Json.object();
-                  write(document, each);
-                  return parameters.reply().with(withRanges(document, stats));
-                }
-              }
-              throw MetricErrors.notFound(
-                  metric, stats.getMetricsList().stream().map(MetricStats::getMetric));
-            });
+        .thenApply(stats -> {
+          for (MetricStats each : stats.getMetricsList()) {
+            if (each.getMetric().getName().equals(metric)) {
+              ObjectNode document = Json.object();
+              write(document, each);
+              return parameters.reply().with(withRanges(document, stats));
+            }
+          }
+          throw MetricErrors.notFound(
+              metric, stats.getMetricsList().stream().map(MetricStats::getMetric));
+        });
   }
 
   /** Adds a metric. An existing one is not changed. */

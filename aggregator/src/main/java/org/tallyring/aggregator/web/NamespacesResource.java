@@ -51,33 +51,30 @@ record NamespacesResource(ForwardedAdminService admin) {
     }
     SortedMap<String, ObjectNode> found = new TreeMap<>();
     return readPages(request, caller, found)
-        .thenApply(
-            done -> {
-              ObjectNode document = Json.object();
-              document.putArray("namespaces").addAll(found.values());
-              return parameters.reply().with(document);
-            });
+        .thenApply(done -> {
+          ObjectNode document = Json.object();
+          document.putArray("namespaces").addAll(found.values());
+          return parameters.reply().with(document);
+        });
   }
 
   private CompletableFuture<Void> readPages(
       ListNamespacesRequest.Builder request, Caller caller, Map<String, ObjectNode> found) {
     return admin
         .call(AdminServiceGrpc.getListNamespacesMethod(), request.build())
-        .thenCompose(
-            page -> {
-              page.getNamespacesList().stream()
-                  .filter(each -> caller.knows(each.getName()))
-                  .forEach(
-                      each ->
-                          found.put(
-                              each.getName(),
-                              request.getNamesOnly()
-                                  ? Json.object().put("name", each.getName())
-                                  : DefinitionDocument.of(each)));
-              return page.getNextCursor() == 0
-                  ? CompletableFuture.completedFuture(null)
-                  : readPages(request.setCursor(page.getNextCursor()), caller, found);
-            });
+        .thenCompose(page -> {
+          page.getNamespacesList().stream()
+              .filter(each -> caller.knows(each.getName()))
+              .forEach(each ->
+                  found.put(
+                      each.getName(),
+                      request.getNamesOnly()
+                          ? Json.object().put("name", each.getName())
+                          : DefinitionDocument.of(each)));
+          return page.getNextCursor() == 0
+              ? CompletableFuture.completedFuture(null)
+              : readPages(request.setCursor(page.getNextCursor()), caller, found);
+        });
   }
 
   /** Returns a namespace with the usage of its limits. */
@@ -104,11 +101,10 @@ record NamespacesResource(ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getGetNamespaceUseMethod(),
             GetNamespaceUseRequest.newBuilder().setNamespace(name).build())
-        .thenApply(
-            used -> {
-              DefinitionDocument.writeUsage(document, namespace, used);
-              return parameters.reply().with(document);
-            });
+        .thenApply(used -> {
+          DefinitionDocument.writeUsage(document, namespace, used);
+          return parameters.reply().with(document);
+        });
   }
 
   /** Sets or removes limits. Limits that the body omits are unchanged. */

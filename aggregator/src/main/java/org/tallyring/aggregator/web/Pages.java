@@ -105,9 +105,8 @@ final class Pages {
 
   static void addTo(ServerBuilder server) {
     // The files are public; the UI prompts for a token.
-    FILES.forEach(
-        (path, file) ->
-            server.service(path, new ReadOnly(RequiredPermission.ANONYMOUS, service(file))));
+    FILES.forEach((path, file) ->
+        server.service(path, new ReadOnly(RequiredPermission.ANONYMOUS, service(file))));
   }
 
   private static HttpService service(String file) {

@@ -87,11 +87,10 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getDrainShardMethod(),
             DrainShardRequest.newBuilder().setShardId(shard).build())
-        .thenApply(
-            response ->
-                parameters
-                    .reply()
-                    .with(Json.object().put("shard", shard).put("left", response.getRangesLeft())));
+        .thenApply(response ->
+            parameters
+                .reply()
+                .with(Json.object().put("shard", shard).put("left", response.getRangesLeft())));
   }
 
   /** Cancels the drain of a shard, which then gets its share back. */
@@ -104,14 +103,10 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getCancelDrainMethod(),
             CancelDrainRequest.newBuilder().setShardId(shard).build())
-        .thenApply(
-            response ->
-                parameters
-                    .reply()
-                    .with(
-                        Json.object()
-                            .put("shard", shard)
-                            .put("cancelled", response.getCancelled())));
+        .thenApply(response ->
+            parameters
+                .reply()
+                .with(Json.object().put("shard", shard).put("cancelled", response.getCancelled())));
   }
 
   /** Rebalances the ranges, or only returns the planned moves in a dry run. */
@@ -122,22 +117,21 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
     Parameters parameters = new Parameters(context, List.of());
     boolean dryRun = RequestBody.of(body, List.of("dry_run")).flag("dry_run");
     return plan(dryRun)
-        .thenApply(
-            response -> {
-              ObjectNode document = Json.object();
-              ArrayNode moves = document.putArray("moves");
-              for (RangeMove move : response.getMovesList()) {
-                moves
-                    .addObject()
-                    .put("range", move.getRangeId())
-                    .put("from", move.getFrom())
-                    .put("to", move.getTo())
-                    .put("reason", move.getReason().name().replace("MOVE_REASON_", ""));
-              }
-              document.put("ranges_moving", response.getRangesMoving());
-              document.put("loads_known", response.getLoadsKnown());
-              return parameters.reply().with(document);
-            });
+        .thenApply(response -> {
+          ObjectNode document = Json.object();
+          ArrayNode moves = document.putArray("moves");
+          for (RangeMove move : response.getMovesList()) {
+            moves
+                .addObject()
+                .put("range", move.getRangeId())
+                .put("from", move.getFrom())
+                .put("to", move.getTo())
+                .put("reason", move.getReason().name().replace("MOVE_REASON_", ""));
+          }
+          document.put("ranges_moving", response.getRangesMoving());
+          document.put("loads_known", response.getLoadsKnown());
+          return parameters.reply().with(document);
+        });
   }
 
   /** Lists the controllers' recent decisions, newest first. */
@@ -146,20 +140,19 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
   public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return plan(true)
-        .thenApply(
-            response -> {
-              ObjectNode document = Json.object();
-              ArrayNode decisions = document.putArray("decisions");
-              for (Decision decision : response.getDecisionsList()) {
-                decisions
-                    .addObject()
-                    .put("time", EventText.time(ProtoTimes.millis(decision.getDecisionTime())))
-                    .put("controller", decision.getDecidedBy())
-                    .put("moves", decision.getMoves())
-                    .put("reason", decision.getReason());
-              }
-              return parameters.reply().with(document);
-            });
+        .thenApply(response -> {
+          ObjectNode document = Json.object();
+          ArrayNode decisions = document.putArray("decisions");
+          for (Decision decision : response.getDecisionsList()) {
+            decisions
+                .addObject()
+                .put("time", EventText.time(ProtoTimes.millis(decision.getDecisionTime())))
+                .put("controller", decision.getDecidedBy())
+                .put("moves", decision.getMoves())
+                .put("reason", decision.getReason());
+          }
+          return parameters.reply().with(document);
+        });
   }
 
   private CompletableFuture<RebalanceResponse> plan(boolean dryRun) {

@@ -60,11 +60,8 @@ record SessionResource(Authenticator authenticator) {
   }
 
   private static HttpResponse withCookie(HttpResponse response, Cookie cookie) {
-    return response.mapHeaders(
-        headers ->
-            headers.toBuilder()
-                .add(HttpHeaderNames.SET_COOKIE, cookie.toSetCookieHeader())
-                .build());
+    return response.mapHeaders(headers ->
+        headers.toBuilder().add(HttpHeaderNames.SET_COOKIE, cookie.toSetCookieHeader()).build());
   }
 
   private static CookieBuilder cookie(ServiceRequestContext context, String value) {

@@ -43,15 +43,13 @@ record SnapshotsResource(ForwardedAdminService admin) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
         .call(AdminServiceGrpc.getListSnapshotsMethod(), ListSnapshotsRequest.getDefaultInstance())
-        .thenApply(
-            response -> {
-              ObjectNode document = Json.object();
-              ArrayNode snapshots = document.putArray("snapshots");
-              SnapshotAccess.visibleTo(
-                      RestAuthorizer.callerOf(context), response.getSnapshotsList())
-                  .forEach(each -> write(snapshots.addObject(), each));
-              return parameters.reply().with(document);
-            });
+        .thenApply(response -> {
+          ObjectNode document = Json.object();
+          ArrayNode snapshots = document.putArray("snapshots");
+          SnapshotAccess.visibleTo(RestAuthorizer.callerOf(context), response.getSnapshotsList())
+              .forEach(each -> write(snapshots.addObject(), each));
+          return parameters.reply().with(document);
+        });
   }
 
   /** Takes a snapshot of a namespace without stopping writes. */
@@ -72,12 +70,11 @@ record SnapshotsResource(ForwardedAdminService admin) {
                 .setName(body.required("name"))
                 .setNamespace(namespace)
                 .build())
-        .thenApply(
-            last -> {
-              ObjectNode document = Json.object();
-              write(document, last.getSnapshot());
-              return parameters.reply().with(document);
-            });
+        .thenApply(last -> {
+          ObjectNode document = Json.object();
+          write(document, last.getSnapshot());
+          return parameters.reply().with(document);
+        });
   }
 
   /** Restores a snapshot into a namespace, atomically. */
@@ -98,16 +95,15 @@ record SnapshotsResource(ForwardedAdminService admin) {
                 .setName(name)
                 .setNamespace(into == null ? "" : into)
                 .build())
-        .thenApply(
-            last -> {
-              return parameters
-                  .reply()
-                  .with(
-                      Json.object()
-                          .put("namespace", last.getNamespace())
-                          .put("snapshot", name)
-                          .put("keys", last.getKeys()));
-            });
+        .thenApply(last -> {
+          return parameters
+              .reply()
+              .with(
+                  Json.object()
+                      .put("namespace", last.getNamespace())
+                      .put("snapshot", name)
+                      .put("keys", last.getKeys()));
+        });
   }
 
   /** Deletes a snapshot; namespaces restored from it stay. */

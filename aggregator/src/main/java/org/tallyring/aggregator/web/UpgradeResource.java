@@ -34,11 +34,10 @@ record UpgradeResource(ForwardedAdminService admin) {
     Parameters parameters = new Parameters(context, List.of());
     return admin
         .call(method, UpgradeRequest.getDefaultInstance())
-        .thenApply(
-            response ->
-                Json.object()
-                    .put("storage_format", response.getStorageFormat())
-                    .put("newest_format", response.getNewestFormat()))
+        .thenApply(response ->
+            Json.object()
+                .put("storage_format", response.getStorageFormat())
+                .put("newest_format", response.getNewestFormat()))
         .thenApply(document -> parameters.reply().with(document));
   }
 }

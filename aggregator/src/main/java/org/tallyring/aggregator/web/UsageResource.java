@@ -38,8 +38,7 @@ record UsageResource(ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getGetUsageMethod(),
             UsageAccess.permitted(RestAuthorizer.callerOf(context), request.build()))
-        .thenApply(
-            usage ->
-                parameters.reply().with(Json.of(MessageDocument.of(usage)).without("range_ids")));
+        .thenApply(usage ->
+            parameters.reply().with(Json.of(MessageDocument.of(usage)).without("range_ids")));
   }
 }

@@ -47,13 +47,12 @@ record WebhooksResource(ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getListWebhooksMethod(),
             ListWebhooksRequest.newBuilder().setNamespace(namespace).build())
-        .thenApply(
-            response -> {
-              ObjectNode document = Json.object();
-              ArrayNode webhooks = document.putArray("webhooks");
-              response.getWebhooksList().forEach(state -> write(webhooks.addObject(), state));
-              return parameters.reply().with(document);
-            });
+        .thenApply(response -> {
+          ObjectNode document = Json.object();
+          ArrayNode webhooks = document.putArray("webhooks");
+          response.getWebhooksList().forEach(state -> write(webhooks.addObject(), state));
+          return parameters.reply().with(document);
+        });
   }
 
   /** Adds a webhook, or replaces the one with the same name. Returns its secret. */
@@ -73,15 +72,14 @@ record WebhooksResource(ForwardedAdminService admin) {
             .build();
     return admin
         .call(AdminServiceGrpc.getSetWebhookMethod(), set)
-        .thenApply(
-            response ->
-                parameters
-                    .reply()
-                    .with(
-                        Json.object()
-                            .put("name", name)
-                            .put("url", set.getWebhook().getUrl())
-                            .put("secret", response.getSecret())));
+        .thenApply(response ->
+            parameters
+                .reply()
+                .with(
+                    Json.object()
+                        .put("name", name)
+                        .put("url", set.getWebhook().getUrl())
+                        .put("secret", response.getSecret())));
   }
 
   /** Sends a test message. A receiver's failure is part of the result, not an error. */
@@ -96,17 +94,16 @@ record WebhooksResource(ForwardedAdminService admin) {
         .call(
             AdminServiceGrpc.getTestWebhookMethod(),
             TestWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build())
-        .thenApply(
-            response -> {
-              ObjectNode document =
-                  Json.object().put("name", name).put("delivered", response.getDelivered());
-              return parameters
-                  .reply()
-                  .with(
-                      response.getDelivered()
-                          ? document
-                          : document.put("failure", response.getFailure()));
-            });
+        .thenApply(response -> {
+          ObjectNode document =
+              Json.object().put("name", name).put("delivered", response.getDelivered());
+          return parameters
+              .reply()
+              .with(
+                  response.getDelivered()
+                      ? document
+                      : document.put("failure", response.getFailure()));
+        });
   }
 
   @Delete("/v1/namespaces/{namespace}/webhooks/{webhook}")

@@ -56,13 +56,12 @@ final class CollectorTest {
   private final AtomicInteger readingsUntilBug = new AtomicInteger();
 
   private final CollectedRankings collected =
-      new CollectedRankings(
-          () -> {
-            if (readingsUntilBug.decrementAndGet() == 0) {
-              throw new NoClassDefFoundError("a bug");
-            }
-            return loop.nanoTime();
-          });
+      new CollectedRankings(() -> {
+        if (readingsUntilBug.decrementAndGet() == 0) {
+          throw new NoClassDefFoundError("a bug");
+        }
+        return loop.nanoTime();
+      });
   private final OpenRankings rankings = new OpenRankings(collected);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final ShardCalls calls = new ShardCalls(cluster, loop);
@@ -493,13 +492,12 @@ final class CollectorTest {
     cluster
         .topology()
         .addresses()
-        .forEach(
-            (id, address) ->
-                addInProcessShard(
-                    id,
-                    request ->
-                        CompletableFuture.supplyAsync(
-                            () -> shards.collect(id, request), responses::add)));
+        .forEach((id, address) ->
+            addInProcessShard(
+                id,
+                request ->
+                    CompletableFuture.supplyAsync(
+                        () -> shards.collect(id, request), responses::add)));
     rankings.read(ALL);
     loop.advance(Collector.PERIOD);
 

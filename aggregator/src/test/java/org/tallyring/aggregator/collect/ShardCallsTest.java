@@ -88,10 +88,8 @@ final class ShardCallsTest {
           .failsWithin(TIMEOUT)
           .withThrowableThat()
           .havingRootCause()
-          .satisfies(
-              failure ->
-                  assertThat(Errors.reasonOf(failure))
-                      .isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT));
+          .satisfies(failure ->
+              assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_IN_DOUBT));
     } finally {
       server.shutdownNow();
     }
@@ -134,10 +132,9 @@ final class ShardCallsTest {
       await().until(() -> cluster.topology().addresses().size() == 2);
       reported.complete(cluster.topology().topology().toBuilder().setCluster("other").build());
 
-      assertThatThrownBy(
-              () ->
-                  CounterServiceGrpc.newBlockingStub(cluster.channel(address))
-                      .record(RecordRequest.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              CounterServiceGrpc.newBlockingStub(cluster.channel(address))
+                  .record(RecordRequest.getDefaultInstance()))
           .hasMessage("UNAVAILABLE: the server belongs to another cluster");
       assertThat(received).isNotDone();
     } finally {
@@ -347,15 +344,14 @@ final class ShardCallsTest {
         servers.stop("shard-1");
         // A call may still be sent until the client notices the closed connection.
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(
-                            calls.toAny(
-                                CounterServiceGrpc.getRecordMethod(), click, TIMEOUT, Retry.UNSAFE))
-                        .failsWithin(TIMEOUT)
-                        .withThrowableThat()
-                        .withMessageContaining(
-                            "no shard can be reached; check that the shards are running"));
+            .untilAsserted(() ->
+                assertThat(
+                        calls.toAny(
+                            CounterServiceGrpc.getRecordMethod(), click, TIMEOUT, Retry.UNSAFE))
+                    .failsWithin(TIMEOUT)
+                    .withThrowableThat()
+                    .withMessageContaining(
+                        "no shard can be reached; check that the shards are running"));
       }
     }
   }

@@ -108,14 +108,13 @@ final class FakeRange {
     CollectedRange.Builder collected =
         CollectedRange.newBuilder().setVersion(version()).setPublishedAtMillis(nowMillis);
     long since = known.getEpoch() == epoch ? known.getVersion() : -1;
-    windows.forEach(
-        (window, counts) -> {
-          if (counts.changedAtVersion > since) {
-            Long floor = floors.get(window);
-            collected.addRankings(
-                floor == null ? ranking(window, 1000) : above(floor, ranking(window, 1000)));
-          }
-        });
+    windows.forEach((window, counts) -> {
+      if (counts.changedAtVersion > since) {
+        Long floor = floors.get(window);
+        collected.addRankings(
+            floor == null ? ranking(window, 1000) : above(floor, ranking(window, 1000)));
+      }
+    });
     if (lateCorrections > 0) {
       collected.addLateCorrections(
           LateCorrections.newBuilder()
@@ -216,15 +215,14 @@ final class FakeRange {
 
     private Stream<Counts> within(Interval interval) {
       return windows.entrySet().stream()
-          .filter(
-              each -> {
-                WindowKey window = each.getKey();
-                return window.namespaceUid() == uid
-                    && window.metric().equals(metric)
-                    && window.level() == interval.level()
-                    && window.startMillis() >= interval.startMillis()
-                    && window.startMillis() < interval.endMillis();
-              })
+          .filter(each -> {
+            WindowKey window = each.getKey();
+            return window.namespaceUid() == uid
+                && window.metric().equals(metric)
+                && window.level() == interval.level()
+                && window.startMillis() >= interval.startMillis()
+                && window.startMillis() < interval.endMillis();
+          })
           .map(Map.Entry::getValue);
     }
 
@@ -286,11 +284,10 @@ final class FakeRange {
     public List<Interval> extents() {
       // The merge joins them.
       return windows.keySet().stream()
-          .filter(
-              window ->
-                  window.namespaceUid() == uid
-                      && window.metric().equals(metric)
-                      && window.level() == WindowLevel.HOUR)
+          .filter(window ->
+              window.namespaceUid() == uid
+                  && window.metric().equals(metric)
+                  && window.level() == WindowLevel.HOUR)
           .map(window -> Interval.window(window.level(), window.startMillis()))
           .toList();
     }

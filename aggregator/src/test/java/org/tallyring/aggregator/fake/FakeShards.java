@@ -265,10 +265,8 @@ public final class FakeShards {
             .setRangeCount(table.rangeCount())
             .setHashName(KeyHash.NAME)
             .setController("shard-1");
-    addresses.forEach(
-        (id, address) ->
-            topology.addShards(
-                ShardMember.newBuilder().setId(id).setAddress(address).setWeight(1)));
+    addresses.forEach((id, address) ->
+        topology.addShards(ShardMember.newBuilder().setId(id).setAddress(address).setWeight(1)));
     for (FakeRange range : ranges) {
       topology.addRanges(
           RangeOwnership.newBuilder()
@@ -321,15 +319,14 @@ public final class FakeShards {
     Map<WindowKey, Long> floors = new HashMap<>();
     request
         .getFloorsList()
-        .forEach(
-            floor ->
-                floors.put(
-                    new WindowKey(
-                        floor.getNamespaceUid(),
-                        floor.getMetric(),
-                        Windows.level(floor.getWindow()).orElseThrow(),
-                        floor.getStartMillis()),
-                    floor.getCount()));
+        .forEach(floor ->
+            floors.put(
+                new WindowKey(
+                    floor.getNamespaceUid(),
+                    floor.getMetric(),
+                    Windows.level(floor.getWindow()).orElseThrow(),
+                    floor.getStartMillis()),
+                floor.getCount()));
     for (FakeRange range : ranges) {
       if (range.owner.equals(shardId)) {
         response.addRanges(
@@ -346,9 +343,8 @@ public final class FakeShards {
     if (response.getSelective() && request.getSelectedCount() == 0) {
       response
           .getRangesBuilderList()
-          .forEach(
-              range ->
-                  range.clearRankings().clearLateCorrections().getVersionBuilder().clearVersion());
+          .forEach(range ->
+              range.clearRankings().clearLateCorrections().getVersionBuilder().clearVersion());
     }
     return response.build();
   }
@@ -690,18 +686,17 @@ public final class FakeShards {
           (ServerCallStreamObserver<WatchEventsResponse>) observer;
       AtomicLong number = new AtomicLong();
       call.setOnCancelHandler(() -> watchesEnded.incrementAndGet());
-      call.setOnReadyHandler(
-          () -> {
-            while (call.isReady()) {
-              long next = number.incrementAndGet();
-              call.onNext(
-                  WatchEventsResponse.newBuilder()
-                      .addEvents(Event.newBuilder().setNumber(next).setNamespace("n".repeat(1_000)))
-                      .setResumeToken(request.getResumeToken() + next)
-                      .build());
-              eventsSent.set(next);
-            }
-          });
+      call.setOnReadyHandler(() -> {
+        while (call.isReady()) {
+          long next = number.incrementAndGet();
+          call.onNext(
+              WatchEventsResponse.newBuilder()
+                  .addEvents(Event.newBuilder().setNumber(next).setNamespace("n".repeat(1_000)))
+                  .setResumeToken(request.getResumeToken() + next)
+                  .build());
+          eventsSent.set(next);
+        }
+      });
     }
 
     @Override
@@ -750,12 +745,11 @@ public final class FakeShards {
     public void watchTopology(
         WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> call) {
       ((ServerCallStreamObserver<WatchTopologyResponse>) call)
-          .setOnCancelHandler(
-              () -> {
-                synchronized (FakeShards.this) {
-                  watchers.remove(call);
-                }
-              });
+          .setOnCancelHandler(() -> {
+            synchronized (FakeShards.this) {
+              watchers.remove(call);
+            }
+          });
       synchronized (FakeShards.this) {
         watchers.add(call);
         call.onNext(topologyResponse());

@@ -31,10 +31,8 @@ final class ForwardedAdminServiceTest {
   @Test
   void everyUnaryMethodCanFailOver() {
     assertThat(
-            methods(
-                method ->
-                    method.getType() == MethodDescriptor.MethodType.UNARY
-                        && !method.isIdempotent()))
+            methods(method ->
+                method.getType() == MethodDescriptor.MethodType.UNARY && !method.isIdempotent()))
         .isEmpty();
   }
 

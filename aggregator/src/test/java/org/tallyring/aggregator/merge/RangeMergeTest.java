@@ -55,16 +55,15 @@ final class RangeMergeTest {
     for (int i = 0; i < ranges; i++) {
       split.add(new ArrayList<>());
     }
-    counts.forEach(
-        (key, count) -> {
-          byte[] bytes = new byte[key.size()];
-          for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = key.get(i);
-          }
-          Row row = new Row(bytes, count);
-          all.add(row);
-          split.get(Math.floorMod(key.hashCode(), ranges)).add(row);
-        });
+    counts.forEach((key, count) -> {
+      byte[] bytes = new byte[key.size()];
+      for (int i = 0; i < bytes.length; i++) {
+        bytes[i] = key.get(i);
+      }
+      Row row = new Row(bytes, count);
+      all.add(row);
+      split.get(Math.floorMod(key.hashCode(), ranges)).add(row);
+    });
     List<RangePart> parts = new ArrayList<>();
     for (int i = 0; i < ranges; i++) {
       parts.add(partWithoutFloor(i, 1, 0, ranking(split.get(i)).first(k)));
@@ -82,14 +81,13 @@ final class RangeMergeTest {
   void aShorterRankingIsAPrefixOfALongerOne(
       @ForAll("counts") Map<List<Byte>, Long> counts, @ForAll @IntRange(min = 1, max = 250) int k) {
     List<Row> all = new ArrayList<>();
-    counts.forEach(
-        (key, count) -> {
-          byte[] bytes = new byte[key.size()];
-          for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = key.get(i);
-          }
-          all.add(new Row(bytes, count));
-        });
+    counts.forEach((key, count) -> {
+      byte[] bytes = new byte[key.size()];
+      for (int i = 0; i < bytes.length; i++) {
+        bytes[i] = key.get(i);
+      }
+      all.add(new Row(bytes, count));
+    });
     RangePart part = partWithoutFloor(0, 1, 0, ranking(all));
 
     assertThat(rows(RangeMerge.merge(List.of(part), k).ranking()))
@@ -103,19 +101,18 @@ final class RangeMergeTest {
       @ForAll @IntRange(min = 1, max = 60) int k) {
     List<Row> all = new ArrayList<>();
     Map<Integer, List<Row>> split = new HashMap<>();
-    counts.forEach(
-        (key, count) -> {
-          byte[] bytes = new byte[key.size()];
-          for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = key.get(i);
-          }
-          Row row = new Row(bytes, count);
-          all.add(row);
-          split
-              .computeIfAbsent(
-                  Math.floorMod(key.hashCode(), floors.size()), unseen -> new ArrayList<>())
-              .add(row);
-        });
+    counts.forEach((key, count) -> {
+      byte[] bytes = new byte[key.size()];
+      for (int i = 0; i < bytes.length; i++) {
+        bytes[i] = key.get(i);
+      }
+      Row row = new Row(bytes, count);
+      all.add(row);
+      split
+          .computeIfAbsent(
+              Math.floorMod(key.hashCode(), floors.size()), unseen -> new ArrayList<>())
+          .add(row);
+    });
     List<RangePart> parts = new ArrayList<>();
     for (int i = 0; i < floors.size(); i++) {
       long floor = floors.get(i);

@@ -196,20 +196,18 @@ final class CombinedReadsTest {
       ranks.add(rankOf("k".repeat(10_000)));
       ranks.replaceAll(rank -> rank.toBuilder().setAllowPartial(true).build());
       List<ErrorReason> expected = new ArrayList<>();
-      keys.forEach(
-          key ->
-              expected.add(
-                  aggregator.shards.rangeOf(key) == 0
-                      ? ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE
-                      : ErrorReason.ERROR_REASON_UNSPECIFIED));
+      keys.forEach(key ->
+          expected.add(
+              aggregator.shards.rangeOf(key) == 0
+                  ? ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE
+                  : ErrorReason.ERROR_REASON_UNSPECIFIED));
       expected.add(ErrorReason.ERROR_REASON_BAD_KEY);
       assertThat(aggregator.run(ranks))
-          .extracting(
-              result ->
-                  result
-                      .thenApply(response -> ErrorReason.ERROR_REASON_UNSPECIFIED)
-                      .exceptionally(Errors::reasonOf)
-                      .join())
+          .extracting(result ->
+              result
+                  .thenApply(response -> ErrorReason.ERROR_REASON_UNSPECIFIED)
+                  .exceptionally(Errors::reasonOf)
+                  .join())
           .isEqualTo(expected);
     }
   }

@@ -71,10 +71,9 @@ final class GracefulShutdownTest {
       assertThat(running.get("/readyz").statusCode()).isEqualTo(503);
       assertThat(running.get("/livez").statusCode()).isEqualTo(200);
       await().until(() -> running.get("/top-k").statusCode() == 503);
-      assertThatThrownBy(
-              () ->
-                  TopologyServiceGrpc.newBlockingStub(running.channel)
-                      .getTopology(GetTopologyRequest.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              TopologyServiceGrpc.newBlockingStub(running.channel)
+                  .getTopology(GetTopologyRequest.getDefaultInstance()))
           .satisfies(
               e -> assertThat(Errors.reasonOf(e)).isEqualTo(ErrorReason.ERROR_REASON_NOT_READY));
       assertThat(closed).isNotDone();

@@ -164,11 +164,10 @@ final class GrpcTest {
       next = sent.next();
     }
     assertThat(next.getItemsList()).isEqualTo(top(allTime).getItemsList()).hasSize(1);
-    assertThatThrownBy(
-            () ->
-                TopKServiceGrpc.newBlockingStub(running.channel)
-                    .watchTopK(allTime.toBuilder().setK(0).build())
-                    .next())
+    assertThatThrownBy(() ->
+            TopKServiceGrpc.newBlockingStub(running.channel)
+                .watchTopK(allTime.toBuilder().setK(0).build())
+                .next())
         .hasMessageContaining("k: 0 (expected: 1..1000)");
   }
 
@@ -317,13 +316,11 @@ final class GrpcTest {
       assertThatThrownBy(() -> top(GetTopKRequest.newBuilder().setWindow(at("08:15:00")).build()))
           .hasMessageContaining(
               "window: hour of 2026-01-15T08:00:00Z (expected: 2026-01-15T09:00:00Z or later;")
-          .satisfies(
-              failure -> {
-                assertThat(Status.fromThrowable(failure).getCode())
-                    .isEqualTo(Status.Code.NOT_FOUND);
-                assertThat(Errors.reasonOf(failure))
-                    .isEqualTo(ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED);
-              });
+          .satisfies(failure -> {
+            assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.NOT_FOUND);
+            assertThat(Errors.reasonOf(failure))
+                .isEqualTo(ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED);
+          });
     }
   }
 
@@ -358,13 +355,11 @@ final class GrpcTest {
       await().until(() -> top(partial).getLabel().getRangesIncluded() == 2);
       assertThat(top(partial).getLabel().getRangesTotal()).isEqualTo(4);
       assertThatThrownBy(() -> top(request))
-          .satisfies(
-              failure -> {
-                assertThat(Status.fromThrowable(failure).getCode())
-                    .isEqualTo(Status.Code.UNAVAILABLE);
-                assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_INCOMPLETE);
-                assertThat(Errors.retryDelayOf(failure)).isPresent();
-              });
+          .satisfies(failure -> {
+            assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_INCOMPLETE);
+            assertThat(Errors.retryDelayOf(failure)).isPresent();
+          });
     }
   }
 
@@ -401,12 +396,11 @@ final class GrpcTest {
         .map(route -> HttpRequest.newBuilder(running.uri(route)).build())
         .map(request -> http.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
         .toList()
-        .forEach(
-            pending -> {
-              HttpResponse<String> response = pending.join();
-              assertThat(response.statusCode()).as("%s", response.uri()).isEqualTo(503);
-              assertThat(response.body()).contains("\"reason\":\"INCOMPLETE\"", message);
-            });
+        .forEach(pending -> {
+          HttpResponse<String> response = pending.join();
+          assertThat(response.statusCode()).as("%s", response.uri()).isEqualTo(503);
+          assertThat(response.body()).contains("\"reason\":\"INCOMPLETE\"", message);
+        });
   }
 
   @Test
@@ -584,15 +578,14 @@ final class GrpcTest {
   void aStreamGoesToTheOwnerOfItsFirstBatch() {
     // A collection that times out on a slow host makes the owner silent for a moment.
     await()
-        .untilAsserted(
-            () -> {
-              running.shards.batchReceivers.clear();
-              stream(1, 0);
-              stream(1);
-              stream(0);
-              assertThat(running.shards.batchReceivers)
-                  .containsExactly("shard-2", "shard-2", "shard-2", "shard-1");
-            });
+        .untilAsserted(() -> {
+          running.shards.batchReceivers.clear();
+          stream(1, 0);
+          stream(1);
+          stream(0);
+          assertThat(running.shards.batchReceivers)
+              .containsExactly("shard-2", "shard-2", "shard-2", "shard-1");
+        });
   }
 
   @Test
@@ -619,24 +612,23 @@ final class GrpcTest {
   @Test
   void forwardsEventsWithBackpressureAndPropagatesCancellation() {
     Context.CancellableContext watching = Context.current().withCancellation();
-    watching.run(
-        () -> {
-          Iterator<WatchEventsResponse> events =
-              AdminServiceGrpc.newBlockingStub(running.channel)
-                  .watchEvents(WatchEventsRequest.newBuilder().setResumeToken("t").build());
-          for (int i = 1; i <= 10; i++) {
-            WatchEventsResponse next = events.next();
-            assertThat(next.getEvents(0).getNumber()).isEqualTo(i);
-            assertThat(next.getResumeToken()).isEqualTo("t" + i);
-          }
-          // The fake sends without end, so backpressure from the watcher must stop it.
-          await()
-              .during(Duration.ofMillis(300))
-              .until(running.shards.eventsSent::get, sent -> sent < 20_000);
-          for (int i = 11; i <= 3_000; i++) {
-            assertThat(events.next().getEvents(0).getNumber()).isEqualTo(i);
-          }
-        });
+    watching.run(() -> {
+      Iterator<WatchEventsResponse> events =
+          AdminServiceGrpc.newBlockingStub(running.channel)
+              .watchEvents(WatchEventsRequest.newBuilder().setResumeToken("t").build());
+      for (int i = 1; i <= 10; i++) {
+        WatchEventsResponse next = events.next();
+        assertThat(next.getEvents(0).getNumber()).isEqualTo(i);
+        assertThat(next.getResumeToken()).isEqualTo("t" + i);
+      }
+      // The fake sends without end, so backpressure from the watcher must stop it.
+      await()
+          .during(Duration.ofMillis(300))
+          .until(running.shards.eventsSent::get, sent -> sent < 20_000);
+      for (int i = 11; i <= 3_000; i++) {
+        assertThat(events.next().getEvents(0).getNumber()).isEqualTo(i);
+      }
+    });
 
     watching.cancel(null);
 
@@ -684,13 +676,12 @@ final class GrpcTest {
         RecordRequest.newBuilder().setRequestId(ByteString.copyFrom(new byte[5 << 20])).build();
 
     assertThatThrownBy(() -> CounterServiceGrpc.newBlockingStub(running.channel).record(large))
-        .satisfies(
-            failure -> {
-              assertThat(Status.fromThrowable(failure).getCode())
-                  .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-              assertThat(Errors.reasonOf(failure))
-                  .isEqualTo(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE);
-            });
+        .satisfies(failure -> {
+          assertThat(Status.fromThrowable(failure).getCode())
+              .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+          assertThat(Errors.reasonOf(failure))
+              .isEqualTo(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE);
+        });
   }
 
   @Test
@@ -727,16 +718,15 @@ final class GrpcTest {
     reflection.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
     assertThat(services)
         .succeedsWithin(TIMEOUT)
-        .satisfies(
-            response ->
-                assertThat(response.getListServicesResponse().getServiceList())
-                    .extracting(service -> service.getName())
-                    .contains(
-                        "tallyring.v1.TopKService",
-                        "tallyring.v1.CounterService",
-                        "tallyring.v1.AdminService",
-                        "tallyring.v1.TopologyService",
-                        "grpc.health.v1.Health"));
+        .satisfies(response ->
+            assertThat(response.getListServicesResponse().getServiceList())
+                .extracting(service -> service.getName())
+                .contains(
+                    "tallyring.v1.TopKService",
+                    "tallyring.v1.CounterService",
+                    "tallyring.v1.AdminService",
+                    "tallyring.v1.TopologyService",
+                    "grpc.health.v1.Health"));
     reflection.onCompleted();
   }
 

@@ -75,11 +75,10 @@ final class MissingRangesTest {
     loseLeader();
 
     Throwable failure =
-        catchThrowable(
-            () ->
-                QueryServiceGrpc.newBlockingStub(running.channel)
-                    .withDeadlineAfter(Duration.ofMillis(2_500))
-                    .query(TOP));
+        catchThrowable(() ->
+            QueryServiceGrpc.newBlockingStub(running.channel)
+                .withDeadlineAfter(Duration.ofMillis(2_500))
+                .query(TOP));
 
     assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_INCOMPLETE);
   }

@@ -159,12 +159,10 @@ final class OddRequestsTest {
         socket.getOutputStream().flush();
       }
       await()
-          .until(
-              () ->
-                  logged.stream()
-                      .anyMatch(
-                          event ->
-                              event.getMessage().contains("disconnected before the response")));
+          .until(() ->
+              logged.stream()
+                  .anyMatch(
+                      event -> event.getMessage().contains("disconnected before the response")));
     } finally {
       rootLogger.detachAppender(log);
       aggregatorLogger.setLevel(before);

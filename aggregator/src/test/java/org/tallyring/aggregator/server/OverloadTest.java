@@ -124,20 +124,18 @@ final class OverloadTest {
     try (Socket connection = connect()) {
       await()
           .pollInSameThread()
-          .until(
-              () -> {
-                sendFlood(50);
-                return running.admission.isShedding();
-              });
+          .until(() -> {
+            sendFlood(50);
+            return running.admission.isShedding();
+          });
       // Only a response that has bypassed Armeria lacks the date.
       await()
           .pollInSameThread()
-          .until(
-              () -> {
-                sendFlood(50);
-                rejection.set(exchange(connection, write("default", "rest")));
-                return !requireNonNull(rejection.get()).contains("date:");
-              });
+          .until(() -> {
+            sendFlood(50);
+            rejection.set(exchange(connection, write("default", "rest")));
+            return !requireNonNull(rejection.get()).contains("date:");
+          });
 
       assertThat(rejection.get())
           .startsWith("http/1.1 429")
@@ -157,10 +155,9 @@ final class OverloadTest {
         .allSatisfy(
             delay -> assertThat(delay).isBetween(Duration.ofMillis(500), Duration.ofMillis(1_500)));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(running.get("/metrics").body())
-                    .contains("tallyring_shed_calls_total{namespace=\"default\""));
+        .untilAsserted(() ->
+            assertThat(running.get("/metrics").body())
+                .contains("tallyring_shed_calls_total{namespace=\"default\""));
     assertThat(running.admission.problem().orElseThrow()).contains("default");
   }
 
@@ -175,15 +172,14 @@ final class OverloadTest {
             .setK(10);
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              for (int i = 0; i < 10; i++) {
-                scan.setContains(ByteString.copyFromUtf8(flood.size() + "-" + i));
-                var unused = QueryServiceGrpc.newFutureStub(running.channel).query(scan.build());
-              }
-              sendFlood("third", 50);
-              return !shedCalls().isEmpty();
-            });
+        .until(() -> {
+          for (int i = 0; i < 10; i++) {
+            scan.setContains(ByteString.copyFromUtf8(flood.size() + "-" + i));
+            var unused = QueryServiceGrpc.newFutureStub(running.channel).query(scan.build());
+          }
+          sendFlood("third", 50);
+          return !shedCalls().isEmpty();
+        });
 
     assertThat(running.get("/v1/namespaces/default/metrics/clicks/top-k?window=all").statusCode())
         .isEqualTo(200);

@@ -212,10 +212,9 @@ final class RankingsGrpcTest {
     running.shards.correct(LAST_HOUR, "a", 6);
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(service.getTopK(withIncluded).getItems(0).getIncludedList())
-                    .containsExactly(7L));
+        .untilAsserted(() ->
+            assertThat(service.getTopK(withIncluded).getItems(0).getIncludedList())
+                .containsExactly(7L));
     running.shards.quality(
         running.shards.rangeOf("a"),
         FakeShards.of("views", LAST_HOUR),
@@ -259,14 +258,13 @@ final class RankingsGrpcTest {
               WindowLevel.HOUR, WindowLevel.HOUR.end(WindowLevel.HOUR.start(floor) + HOUR)));
     }
     await()
-        .untilAsserted(
-            () ->
-                assertRejected(
-                    () ->
-                        service.getTrending(
-                            GetTrendingRequest.newBuilder().setMetric("recent").setK(3).build()),
-                    Status.Code.NOT_FOUND,
-                    ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED));
+        .untilAsserted(() ->
+            assertRejected(
+                () ->
+                    service.getTrending(
+                        GetTrendingRequest.newBuilder().setMetric("recent").setK(3).build()),
+                Status.Code.NOT_FOUND,
+                ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED));
   }
 
   @AfterEach
@@ -283,14 +281,13 @@ final class RankingsGrpcTest {
     }
 
     GetTopKResponse top =
-        top(
-            request ->
-                request
-                    .setK(3)
-                    .addInclude("views")
-                    .addInclude("purchases")
-                    .addWhere(filter("purchases", Comparison.COMPARISON_AT_LEAST, 10))
-                    .addWhere(filter("views", Comparison.COMPARISON_BELOW, 1000)));
+        top(request ->
+            request
+                .setK(3)
+                .addInclude("views")
+                .addInclude("purchases")
+                .addWhere(filter("purchases", Comparison.COMPARISON_AT_LEAST, 10))
+                .addWhere(filter("views", Comparison.COMPARISON_BELOW, 1000)));
 
     assertThat(top.getItemsList())
         .extracting(item -> item.getKey().toStringUtf8())
@@ -312,13 +309,12 @@ final class RankingsGrpcTest {
     }
 
     GetTopKResponse top =
-        top(
-            request ->
-                request
-                    .setK(10)
-                    .addInclude("purchases")
-                    .addScore(term("clicks", 100_000))
-                    .addScore(term("purchases", 10_000_000)));
+        top(request ->
+            request
+                .setK(10)
+                .addInclude("purchases")
+                .addScore(term("clicks", 100_000))
+                .addScore(term("purchases", 10_000_000)));
 
     assertThat(top.getItemsList())
         .extracting(item -> item.getKey().toStringUtf8())
@@ -353,20 +349,18 @@ final class RankingsGrpcTest {
     assertBadParameter(request -> request.addInclude(""));
     assertBadParameter(
         request -> request.addWhere(filter("views", Comparison.COMPARISON_UNSPECIFIED, 1)));
-    assertBadParameter(
-        request ->
-            request.addWhere(MetricFilter.newBuilder().setMetric("views").setComparisonValue(9)));
+    assertBadParameter(request ->
+        request.addWhere(MetricFilter.newBuilder().setMetric("views").setComparisonValue(9)));
     assertBadParameter(request -> request.addScore(term("views", 0)));
     assertBadParameter(request -> request.addScore(term("views", 1_000_000_000_000_001L)));
     assertBadParameter(request -> request.addScore(term("views", Long.MIN_VALUE)));
     assertBadParameter(request -> request.addScore(term("views", 1)).addScore(term("views", 2)));
-    assertBadParameter(
-        request -> {
-          for (int i = 0; i < 9; i++) {
-            request.addScore(term("m" + i, 1));
-          }
-          return request;
-        });
+    assertBadParameter(request -> {
+      for (int i = 0; i < 9; i++) {
+        request.addScore(term("m" + i, 1));
+      }
+      return request;
+    });
     for (UnaryOperator<GetTopKRequest.Builder> unknown :
         List.<UnaryOperator<GetTopKRequest.Builder>>of(
             request -> request.addInclude("smiles"),
@@ -506,13 +500,12 @@ final class RankingsGrpcTest {
     String keptKey = keyOfRange(0);
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        rank(r -> r.setKey(key(keptKey)).setAllowPartial(true))
-                            .getLabel()
-                            .getRangesIncluded())
-                    .isEqualTo(2));
+        .untilAsserted(() ->
+            assertThat(
+                    rank(r -> r.setKey(key(keptKey)).setAllowPartial(true))
+                        .getLabel()
+                        .getRangesIncluded())
+                .isEqualTo(2));
     assertRejected(
         () -> rank(request -> request.setKey(key(lostKey))),
         Status.Code.UNAVAILABLE,
@@ -631,12 +624,11 @@ final class RankingsGrpcTest {
     String token = tokenOfFirstPage();
     running.servers.kill("shard-2");
     await()
-        .untilAsserted(
-            () ->
-                assertRejected(
-                    () -> service.listRanking(ranking().setPageToken(token).build()),
-                    Status.Code.UNAVAILABLE,
-                    ErrorReason.ERROR_REASON_INCOMPLETE));
+        .untilAsserted(() ->
+            assertRejected(
+                () -> service.listRanking(ranking().setPageToken(token).build()),
+                Status.Code.UNAVAILABLE,
+                ErrorReason.ERROR_REASON_INCOMPLETE));
   }
 
   @Test
@@ -766,11 +758,10 @@ final class RankingsGrpcTest {
 
   private static void assertRejected(ThrowingCallable call, Status.Code code, ErrorReason reason) {
     assertThatThrownBy(call)
-        .satisfies(
-            failure -> {
-              assertThat(Errors.reasonOf(failure)).isEqualTo(reason);
-              assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(code);
-            });
+        .satisfies(failure -> {
+          assertThat(Errors.reasonOf(failure)).isEqualTo(reason);
+          assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(code);
+        });
   }
 
   private GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> query) {

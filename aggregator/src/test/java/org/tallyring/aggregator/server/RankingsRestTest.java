@@ -78,7 +78,8 @@ final class RankingsRestTest {
         .endsWith(
             """
             "items":[{"id":"k2","count":2,"rank":1,"score":22,"included":{"views":40}},\
-            {"id":"k3","count":3,"rank":2,"score":18,"included":{"views":30}}]}""");
+            {"id":"k3","count":3,"rank":2,"score":18,"included":{"views":30}}]}\
+            """);
   }
 
   @Test
@@ -89,7 +90,8 @@ final class RankingsRestTest {
             {"window":"all","start":null,"end":null,"as_of":"2026-01-15T10:30:00Z","final":false,\
             "revision":0,"exact":true,"ranges_total":4,"ranges_included":4,\
             "namespace":"default","metric":"clicks","id":"k3","rank":3,"total":5,"count":3,\
-            "above":[{"id":"k4","count":4,"rank":2}],"below":[{"id":"k2","count":2,"rank":4}]}""");
+            "above":[{"id":"k4","count":4,"rank":2}],"below":[{"id":"k2","count":2,"rank":4}]}\
+            """);
   }
 
   @Test
@@ -164,7 +166,8 @@ final class RankingsRestTest {
         .endsWith(
             """
             "baseline_hours":1,"baseline_start":"2026-01-15T09:00:00Z","items":[{"id":"k2","count":40,"rank":1,\
-            "baseline_count":12,"baseline_mean":12.0,"expected":6,"change_percent":566.7,"score":3.071358}]}""");
+            "baseline_count":12,"baseline_mean":12.0,"expected":6,"change_percent":566.7,"score":3.071358}]}\
+            """);
   }
 
   @Test

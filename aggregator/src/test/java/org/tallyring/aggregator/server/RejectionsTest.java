@@ -112,14 +112,13 @@ final class RejectionsTest {
     secured.running.admission.watch(probe -> {});
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              for (int i = 0; i < 20; i++) {
-                flood.add(track(client, shop, "test"));
-              }
-              return flood.stream()
-                  .anyMatch(each -> each.isDone() && each.join().status().code() == 429);
-            });
+        .until(() -> {
+          for (int i = 0; i < 20; i++) {
+            flood.add(track(client, shop, "test"));
+          }
+          return flood.stream()
+              .anyMatch(each -> each.isDone() && each.join().status().code() == 429);
+        });
 
     assertThat(track(client, blog, "test").join().status().code()).isEqualTo(200);
 

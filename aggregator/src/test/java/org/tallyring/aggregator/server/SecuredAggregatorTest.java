@@ -124,14 +124,13 @@ final class SecuredAggregatorTest {
 
     String line = "\"caller\":\"%s\",\"address\":\"127.0.0.1\",\"call\":\"%s\",\"outcome\":\"%s\"";
     await()
-        .untilAsserted(
-            () ->
-                assertThat(String.join("\n", secured.audit))
-                    .contains(
-                        line.formatted("bob", "DELETE /v1/namespaces/default", "PERMISSION_DENIED"),
-                        line.formatted("bob", "AdminService/Rebalance", "PERMISSION_DENIED"),
-                        line.formatted("", "GET /v1/shards", "UNAUTHENTICATED"))
-                    .doesNotContain("tallyring_"));
+        .untilAsserted(() ->
+            assertThat(String.join("\n", secured.audit))
+                .contains(
+                    line.formatted("bob", "DELETE /v1/namespaces/default", "PERMISSION_DENIED"),
+                    line.formatted("bob", "AdminService/Rebalance", "PERMISSION_DENIED"),
+                    line.formatted("", "GET /v1/shards", "UNAUTHENTICATED"))
+                .doesNotContain("tallyring_"));
   }
 
   @Test
@@ -189,10 +188,9 @@ final class SecuredAggregatorTest {
         .doesNotContain("theirs");
 
     admin(one).deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName("a").build());
-    assertThatThrownBy(
-            () ->
-                admin(one)
-                    .deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName("other:a").build()))
+    assertThatThrownBy(() ->
+            admin(one)
+                .deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName("other:a").build()))
         .hasMessageStartingWith("PERMISSION_DENIED");
     assertThat(delete(one, "b")).isEqualTo(200);
     assertThat(delete(one, "other:b")).isEqualTo(403);

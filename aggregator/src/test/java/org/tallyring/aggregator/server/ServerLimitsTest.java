@@ -144,9 +144,8 @@ final class ServerLimitsTest {
       call.cancel("the deadline has passed", null);
     }
     var unused =
-        catchThrowable(
-            () ->
-                HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()));
+        catchThrowable(() ->
+            HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()));
   }
 
   @Test
@@ -191,11 +190,10 @@ final class ServerLimitsTest {
             .build();
     for (String compression : List.of("identity", "gzip")) {
       Throwable rejection =
-          catchThrowable(
-              () ->
-                  CounterServiceGrpc.newBlockingStub(channel)
-                      .withCompression(compression)
-                      .record(message));
+          catchThrowable(() ->
+              CounterServiceGrpc.newBlockingStub(channel)
+                  .withCompression(compression)
+                  .record(message));
       assertThat(Errors.reasonOf(rejection))
           .as("%s: %s", compression, rejection)
           .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
@@ -260,11 +258,10 @@ final class ServerLimitsTest {
     unrelated.firstResponse.join();
 
     await()
-        .until(
-            () -> {
-              cancelCalls(1_000);
-              return unrelated.end.isDone();
-            });
+        .until(() -> {
+          cancelCalls(1_000);
+          return unrelated.end.isDone();
+        });
 
     // The client sees the server's GOAWAY, unless one of its writes fails first.
     assertThat(unrelated.end.join().getCode())
@@ -331,10 +328,9 @@ final class ServerLimitsTest {
     headers.put(Metadata.Key.of("x-large", Metadata.ASCII_STRING_MARSHALLER), large);
     var stub = TopologyServiceGrpc.newBlockingStub(channel);
     assertThat(
-            catchThrowable(
-                () ->
-                    stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                        .getTopology(GetTopologyRequest.getDefaultInstance())))
+            catchThrowable(() ->
+                stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                    .getTopology(GetTopologyRequest.getDefaultInstance())))
         .as("the server has told the client how much it takes")
         .hasMessageStartingWith("INTERNAL");
     assertThat(catchThrowable(() -> stub.getTopology(GetTopologyRequest.getDefaultInstance())))

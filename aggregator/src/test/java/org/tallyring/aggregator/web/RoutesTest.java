@@ -66,12 +66,11 @@ public final class RoutesTest {
             DefinitionDocument.METRIC,
             "Strategy",
             DefinitionDocument.STRATEGY)
-        .forEach(
-            (schema, fields) ->
-                assertThat(schemas.path(schema).path("properties").fieldNames())
-                    .toIterable()
-                    .as(schema)
-                    .containsExactlyInAnyOrderElementsOf(fields));
+        .forEach((schema, fields) ->
+            assertThat(schemas.path(schema).path("properties").fieldNames())
+                .toIterable()
+                .as(schema)
+                .containsExactlyInAnyOrderElementsOf(fields));
   }
 
   private static JsonNode openApi() throws IOException {
@@ -97,14 +96,13 @@ public final class RoutesTest {
     new ClassFileImporter()
         .importUrls(MainClasses.in("aggregator.web")).stream()
             .flatMap(type -> type.getMethods().stream())
-            .forEach(
-                method -> {
-                  add(routes, method, Get.class, Get::value);
-                  add(routes, method, Post.class, Post::value);
-                  add(routes, method, Put.class, Put::value);
-                  add(routes, method, Patch.class, Patch::value);
-                  add(routes, method, Delete.class, Delete::value);
-                });
+            .forEach(method -> {
+              add(routes, method, Get.class, Get::value);
+              add(routes, method, Post.class, Post::value);
+              add(routes, method, Put.class, Put::value);
+              add(routes, method, Patch.class, Patch::value);
+              add(routes, method, Delete.class, Delete::value);
+            });
     return routes;
   }
 
@@ -112,20 +110,18 @@ public final class RoutesTest {
       Set<String> routes, JavaMethod method, Class<A> type, Function<A, String> path) {
     method
         .tryGetAnnotationOfType(type)
-        .ifPresent(
-            route -> {
-              List<String> paths =
-                  Arrays.stream(
-                          method
-                              .reflect()
-                              .getAnnotationsByType(
-                                  com.linecorp.armeria.server.annotation.Path.class))
-                      .map(each -> each.value())
-                      .toList();
-              for (String each : paths.isEmpty() ? List.of(path.apply(route)) : paths) {
-                routes.add(type.getSimpleName().toUpperCase(Locale.ROOT) + " " + template(each));
-              }
-            });
+        .ifPresent(route -> {
+          List<String> paths =
+              Arrays.stream(
+                      method
+                          .reflect()
+                          .getAnnotationsByType(com.linecorp.armeria.server.annotation.Path.class))
+                  .map(each -> each.value())
+                  .toList();
+          for (String each : paths.isEmpty() ? List.of(path.apply(route)) : paths) {
+            routes.add(type.getSimpleName().toUpperCase(Locale.ROOT) + " " + template(each));
+          }
+        });
   }
 
   /** Converts a regex route to a template with names in braces. */

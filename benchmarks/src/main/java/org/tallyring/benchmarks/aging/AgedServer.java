@@ -81,9 +81,8 @@ final class AgedServer {
   void kill() throws IOException {
     servers.kill(List.of(GeneratedCluster.STANDALONE));
     Files.readAllLines(Iterables.getLast(servers.logs())).stream()
-        .filter(
-            line ->
-                line.contains(" WARN ") || line.contains(" ERROR ") || line.contains("OutOfMemory"))
+        .filter(line ->
+            line.contains(" WARN ") || line.contains(" ERROR ") || line.contains("OutOfMemory"))
         .limit(SHOWN_WARNINGS)
         .forEach(System.err::println);
   }

@@ -278,12 +278,11 @@ public final class AgingRun implements Callable<Integer> {
     return TallyringClient.builder()
         .servers(server.address())
         .namespace(NAMESPACE)
-        .onFailure(
-            failure -> {
-              if (rejected.incrementAndGet() <= SHOWN) {
-                System.err.println("rejected: " + failure);
-              }
-            })
+        .onFailure(failure -> {
+          if (rejected.incrementAndGet() <= SHOWN) {
+            System.err.println("rejected: " + failure);
+          }
+        })
         .build();
   }
 

@@ -34,11 +34,10 @@ final class BackupTrial {
   void backUp(AgedServer server, TallyringClient client) throws IOException, InterruptedException {
     long started = System.nanoTime();
     FutureTask<Void> backup =
-        new FutureTask<>(
-            () -> {
-              server.tally("backup", "--to=" + directory);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          server.tally("backup", "--to=" + directory);
+          return null;
+        });
     new Thread(backup, "backup").start();
     while (!backup.isDone()) {
       if (writes < secondsSince(started) * WRITES_PER_SECOND) {

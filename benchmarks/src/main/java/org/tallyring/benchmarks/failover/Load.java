@@ -101,9 +101,8 @@ final class Load implements AutoCloseable {
     RangeTable ranges = new RangeTable(cluster.topology(1).getRangeCount());
     KeyHash hash = new KeyHash("default");
     Map<Integer, String> keyByRange = new HashMap<>();
-    KEYS.forEach(
-        key ->
-            keyByRange.put(ranges.rangeOf(hash.hash(key.getBytes(StandardCharsets.UTF_8))), key));
+    KEYS.forEach(key ->
+        keyByRange.put(ranges.rangeOf(hash.hash(key.getBytes(StandardCharsets.UTF_8))), key));
     query = Query.of(METRIC).window(WindowSelection.allTime()).keys(keyByRange.values());
     preloaded = eventIds;
     // An earlier run may have ended in the middle of a round over the keys.
@@ -175,24 +174,22 @@ final class Load implements AutoCloseable {
   }
 
   private synchronized void writeFromLibraries() {
-    libraries.forEach(
-        (library, client) -> {
-          for (int i = 0; i < LIBRARY_BATCH; i++) {
-            long number = sent.getAndIncrement();
-            time(library.title, System.nanoTime(), client.record(METRIC, key(number), number));
-          }
-        });
+    libraries.forEach((library, client) -> {
+      for (int i = 0; i < LIBRARY_BATCH; i++) {
+        long number = sent.getAndIncrement();
+        time(library.title, System.nanoTime(), client.record(METRIC, key(number), number));
+      }
+    });
   }
 
   private void time(String name, long started, CompletableFuture<?> write) {
     var unused =
-        write.whenComplete(
-            (result, failure) -> {
-              observe(name, started);
-              if (failure != null) {
-                failed.incrementAndGet();
-              }
-            });
+        write.whenComplete((result, failure) -> {
+          observe(name, started);
+          if (failure != null) {
+            failed.incrementAndGet();
+          }
+        });
   }
 
   private void observe(String name, long started) {
@@ -209,12 +206,11 @@ final class Load implements AutoCloseable {
             .async(READ_TIMEOUT)
             .query(query)
             .whenComplete((result, failure) -> readSlots.release())
-            .thenAccept(
-                result -> {
-                  if (result.label().isComplete()) {
-                    observe(READ_GAP, lastRead.getAndSet(System.nanoTime()));
-                  }
-                });
+            .thenAccept(result -> {
+              if (result.label().isComplete()) {
+                observe(READ_GAP, lastRead.getAndSet(System.nanoTime()));
+              }
+            });
   }
 
   /** Attributes the waits that start from now on to the victim's return. */

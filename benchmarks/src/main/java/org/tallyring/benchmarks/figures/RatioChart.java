@@ -42,11 +42,11 @@ final class RatioChart {
       middle += ROW_HEIGHT;
     }
     return """
-        <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 850 %s" width="850" font-family="sans-serif" font-size="13">
-        <rect width="100%%" height="100%%" fill="#fff"/>
-        <text x="16" y="26" font-size="16" font-weight="bold">Throughput relative to Redis (logarithmic scale)</text>
-        %s</svg>
-        """
+    <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 850 %s" width="850" font-family="sans-serif" font-size="13">
+    <rect width="100%%" height="100%%" fill="#fff"/>
+    <text x="16" y="26" font-size="16" font-weight="bold">Throughput relative to Redis (logarithmic scale)</text>
+    %s</svg>
+    """
         .formatted(bottom + 52, shapes);
   }
 

@@ -14,9 +14,9 @@ record Report(String setup, List<Figure> figures) {
     StringBuilder table =
         new StringBuilder(
             """
-        | Workload | Three nodes | Redis, two replicas | Ratio | Standalone | Redis | Ratio |
-        |---|--:|--:|--:|--:|--:|--:|
-        """);
+            | Workload | Three nodes | Redis, two replicas | Ratio | Standalone | Redis | Ratio |
+            |---|--:|--:|--:|--:|--:|--:|
+            """);
     double spread = 1;
     for (Figure figure : figures) {
       table.append("| ").append(figure.title());

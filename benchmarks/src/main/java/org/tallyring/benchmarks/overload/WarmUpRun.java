@@ -166,9 +166,8 @@ public final class WarmUpRun implements Callable<Integer> {
       var unused =
           client
               .recordAsync(Increment.builder(StubCalls.METRIC, key).build())
-              .whenComplete(
-                  (result, failure) ->
-                      longestWriteNanos.accumulateAndGet(System.nanoTime() - start, Math::max));
+              .whenComplete((result, failure) ->
+                  longestWriteNanos.accumulateAndGet(System.nanoTime() - start, Math::max));
     }
   }
 

@@ -21,11 +21,9 @@ public record Endpoint(String address, Optional<Path> security) {
   /** For connections without the client library. */
   public Credentials credentials() {
     return security
-        .map(
-            files ->
-                Credentials.of(
-                    CertificateFiles.open(null, null, authority(files)),
-                    ShownToken.in(token(files))))
+        .map(files ->
+            Credentials.of(
+                CertificateFiles.open(null, null, authority(files)), ShownToken.in(token(files))))
         .orElse(Credentials.NONE);
   }
 

@@ -275,9 +275,8 @@ public final class GeneratedCluster implements AutoCloseable {
   /** The machines whose ZooKeeper server has this role. */
   public List<Integer> machines(ZooKeeperRole role) {
     return machines.stream()
-        .filter(
-            machine ->
-                zooKeeperStatus(machine).lines().anyMatch(("Mode: " + role)::equalsIgnoreCase))
+        .filter(machine ->
+            zooKeeperStatus(machine).lines().anyMatch(("Mode: " + role)::equalsIgnoreCase))
         .toList();
   }
 

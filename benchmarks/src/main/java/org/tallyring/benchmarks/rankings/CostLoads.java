@@ -62,10 +62,8 @@ final class CostLoads implements AutoCloseable {
     this.warmUp = warmUp;
     client = server.client().namespace(SHOP).build();
     channels =
-        Stream.generate(
-                () ->
-                    NettyChannelBuilder.forTarget(
-                        server.address(), server.credentials().forChannel()))
+        Stream.generate(() ->
+                NettyChannelBuilder.forTarget(server.address(), server.credentials().forChannel()))
             .map(channel -> loop.connect(channel).directExecutor().build())
             .limit(STUB_CALLERS)
             .toList();

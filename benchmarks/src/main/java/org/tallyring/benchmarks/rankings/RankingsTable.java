@@ -92,11 +92,10 @@ final class RankingsTable {
     print(
         name,
         IntStream.range(0, COLUMNS.size())
-            .mapToObj(
-                i ->
-                    i < figures.length && Double.isFinite(figures[i])
-                        ? new BigDecimal(figures[i], new MathContext(3)).toPlainString()
-                        : ""),
+            .mapToObj(i ->
+                i < figures.length && Double.isFinite(figures[i])
+                    ? new BigDecimal(figures[i], new MathContext(3)).toPlainString()
+                    : ""),
         errors);
   }
 

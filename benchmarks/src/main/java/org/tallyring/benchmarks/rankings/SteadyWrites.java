@@ -27,18 +27,17 @@ public final class SteadyWrites {
   public static void during(Writer writer, Runnable measurement) {
     AtomicBoolean done = new AtomicBoolean();
     FutureTask<Double> writing =
-        new FutureTask<>(
-            () -> {
-              long startedAt = System.nanoTime();
-              long sent = 0;
-              do {
-                writer.send(BURST);
-                sent += BURST;
-                long due = startedAt + TimeUnit.SECONDS.toNanos(sent) / RATE;
-                TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
-              } while (!done.get());
-              return sent * 1e9 / (System.nanoTime() - startedAt);
-            });
+        new FutureTask<>(() -> {
+          long startedAt = System.nanoTime();
+          long sent = 0;
+          do {
+            writer.send(BURST);
+            sent += BURST;
+            long due = startedAt + TimeUnit.SECONDS.toNanos(sent) / RATE;
+            TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
+          } while (!done.get());
+          return sent * 1e9 / (System.nanoTime() - startedAt);
+        });
     new Thread(writing, "steady-writes").start();
     try {
       measurement.run();

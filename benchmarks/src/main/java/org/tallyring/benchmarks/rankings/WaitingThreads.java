@@ -36,14 +36,13 @@ public final class WaitingThreads {
 
   private static FutureTask<Long> start(Callable<?> call, long endAt) {
     FutureTask<Long> thread =
-        new FutureTask<>(
-            () -> {
-              long calls = 0;
-              for (; System.nanoTime() - endAt < 0; calls++) {
-                call.call();
-              }
-              return calls;
-            });
+        new FutureTask<>(() -> {
+          long calls = 0;
+          for (; System.nanoTime() - endAt < 0; calls++) {
+            call.call();
+          }
+          return calls;
+        });
     new Thread(thread, "caller").start();
     return thread;
   }

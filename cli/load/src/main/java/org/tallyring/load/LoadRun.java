@@ -152,11 +152,10 @@ public final class LoadRun {
   }
 
   private Future<?> start(ExecutorService threads, Worker worker, Window window) {
-    return threads.submit(
-        () -> {
-          worker.work(window, clock);
-          return null;
-        });
+    return threads.submit(() -> {
+      worker.work(window, clock);
+      return null;
+    });
   }
 
   /** Waits for the end of a phase, and fails immediately if a worker fails. */

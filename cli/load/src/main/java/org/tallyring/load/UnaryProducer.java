@@ -63,11 +63,8 @@ final class UnaryProducer implements Target {
   }
 
   private static ChannelCache cache(Credentials credentials) {
-    return new ChannelCache(
-        address ->
-            Grpc.newChannelBuilder(address, credentials.forChannel())
-                .directExecutor()
-                .disableRetry());
+    return new ChannelCache(address ->
+        Grpc.newChannelBuilder(address, credentials.forChannel()).directExecutor().disableRetry());
   }
 
   @Override

@@ -143,11 +143,10 @@ final class LoadRunTest {
     // Each of the two senders lost one.
     assertThat(verification.differing()).isBetween(1L, 2L);
     assertThat(verification.first())
-        .allSatisfy(
-            difference -> {
-              assertThat(difference.counted()).isLessThan(difference.atLeast());
-              assertThat(difference.atMost()).isEqualTo(difference.atLeast());
-            });
+        .allSatisfy(difference -> {
+          assertThat(difference.counted()).isLessThan(difference.atLeast());
+          assertThat(difference.atMost()).isEqualTo(difference.atLeast());
+        });
   }
 
   @Test

@@ -51,10 +51,9 @@ final class ReopeningChannelTest {
   }
 
   private static void assertCannotConnect(Channel channel) {
-    assertThatThrownBy(
-            () ->
-                TopologyServiceGrpc.newBlockingStub(channel)
-                    .getTopology(GetTopologyRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            TopologyServiceGrpc.newBlockingStub(channel)
+                .getTopology(GetTopologyRequest.getDefaultInstance()))
         .hasMessage("UNAVAILABLE: io exception");
   }
 }

@@ -128,10 +128,8 @@ public final class EventsCommand extends ReportCommand {
     for (String kind : kinds) {
       checked.add(
           EventText.kind(kind)
-              .orElseThrow(
-                  () ->
-                      CliException.usage(
-                          "--kinds", kind, "event kinds from `tally events --help`")));
+              .orElseThrow(() ->
+                  CliException.usage("--kinds", kind, "event kinds from `tally events --help`")));
     }
     boolean hits = checked.contains(EventKind.EVENT_KIND_HIT_RECORDED);
     if (!kinds.isEmpty() && hits != sample > 0) {

@@ -41,18 +41,14 @@ final class RuleListing {
             "recovery",
             "max_age")
         .limit(format == OutputFormat.TSV ? 1 : Long.MAX_VALUE)
-        .filter(
-            column ->
-                rows.stream()
-                    .anyMatch(row -> !Set.of("", false).contains(row.getOrDefault(column, ""))))
+        .filter(column ->
+            rows.stream()
+                .anyMatch(row -> !Set.of("", false).contains(row.getOrDefault(column, ""))))
         .forEach(columns::add);
     Listing listing = new Listing("rules", columns.toArray(String[]::new));
-    rows.forEach(
-        row ->
-            listing.add(
-                columns.stream()
-                    .map(column -> row.getOrDefault(column, Listing.UNKNOWN))
-                    .toArray()));
+    rows.forEach(row ->
+        listing.add(
+            columns.stream().map(column -> row.getOrDefault(column, Listing.UNKNOWN)).toArray()));
     return listing;
   }
 

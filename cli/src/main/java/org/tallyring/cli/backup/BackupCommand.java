@@ -202,13 +202,12 @@ public final class BackupCommand extends ReportCommand {
             .build();
     return callAdmin(stub -> stub.listWebhooks(request)).getWebhooksList().stream()
         .filter(state -> !state.getSecret().isEmpty())
-        .map(
-            state ->
-                WebhookSecrets.newBuilder()
-                    .setWebhook(state.getWebhook().getName())
-                    .setSecret(state.getSecret())
-                    .setPreviousSecret(state.getPreviousSecret())
-                    .build())
+        .map(state ->
+            WebhookSecrets.newBuilder()
+                .setWebhook(state.getWebhook().getName())
+                .setSecret(state.getSecret())
+                .setPreviousSecret(state.getPreviousSecret())
+                .build())
         .toList();
   }
 }

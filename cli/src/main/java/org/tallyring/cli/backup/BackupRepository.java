@@ -227,12 +227,11 @@ final class BackupRepository {
    */
   Pruned prune(int keep, @Nullable String selected) throws IOException {
     Map<String, List<String>> clusters =
-        idsByCluster(
-            damage -> {
-              throw CliException.failed(
-                  "cannot prune: %s, so its cluster and its blocks are unknown. Replace or delete that file"
-                      .formatted(damage));
-            });
+        idsByCluster(damage -> {
+          throw CliException.failed(
+              "cannot prune: %s, so its cluster and its blocks are unknown. Replace or delete that file"
+                  .formatted(damage));
+        });
     if (selected != null && !clusters.containsKey(selected)) {
       throw CliException.usage("--cluster", selected, "one of " + clusters.keySet());
     }

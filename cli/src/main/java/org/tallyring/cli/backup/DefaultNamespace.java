@@ -74,16 +74,13 @@ final class DefaultNamespace {
   /** Creates the backup's metrics, after removing the rules and limits that could prevent that. */
   void beforeRestore() {
     for (Webhook webhook : present.getWebhooksList()) {
-      cluster.callAdmin(
-          stub ->
-              stub.deleteWebhook(
-                  DeleteWebhookRequest.newBuilder().setName(webhook.getName()).build()));
+      cluster.callAdmin(stub ->
+          stub.deleteWebhook(DeleteWebhookRequest.newBuilder().setName(webhook.getName()).build()));
     }
     for (ThresholdRule rule : present.getRulesList()) {
-      cluster.callAdmin(
-          stub ->
-              stub.deleteThreshold(
-                  DeleteThresholdRequest.newBuilder().setName(rule.getName()).build()));
+      cluster.callAdmin(stub ->
+          stub.deleteThreshold(
+              DeleteThresholdRequest.newBuilder().setName(rule.getName()).build()));
     }
     if (present.hasLimits()) {
       List<String> limits =
@@ -96,10 +93,9 @@ final class DefaultNamespace {
     wanted.getMetricsList().forEach(this::restore);
     for (MetricDefinition metric : present.getMetricsList()) {
       if (Namespaces.metric(wanted, metric.getName()).isEmpty()) {
-        cluster.callAdmin(
-            stub ->
-                stub.deleteMetric(
-                    DeleteMetricRequest.newBuilder().setMetric(metric.getName()).build()));
+        cluster.callAdmin(stub ->
+            stub.deleteMetric(
+                DeleteMetricRequest.newBuilder().setMetric(metric.getName()).build()));
       }
     }
   }
@@ -138,13 +134,9 @@ final class DefaultNamespace {
               .build();
       cluster.callAdmin(stub -> stub.swapMetric(swap));
       for (String label : metric.getLabelsList()) {
-        cluster.callAdmin(
-            stub ->
-                stub.addLabel(
-                    AddLabelRequest.newBuilder()
-                        .setMetric(metric.getName())
-                        .setLabel(label)
-                        .build()));
+        cluster.callAdmin(stub ->
+            stub.addLabel(
+                AddLabelRequest.newBuilder().setMetric(metric.getName()).setLabel(label).build()));
       }
     }
   }

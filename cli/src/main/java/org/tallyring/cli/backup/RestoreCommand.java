@@ -114,12 +114,11 @@ public final class RestoreCommand extends ReportCommand {
   /** After a disaster, the newest backup may be that of the empty replacement. */
   private void requireOneCluster(BackupRepository repository) throws IOException {
     Map<String, List<String>> clusters =
-        repository.idsByCluster(
-            damage -> {
-              throw CliException.failed(
-                  "nothing was restored: %s, so it may be the only backup of its cluster. Select one with --backup"
-                      .formatted(damage));
-            });
+        repository.idsByCluster(damage -> {
+          throw CliException.failed(
+              "nothing was restored: %s, so it may be the only backup of its cluster. Select one with --backup"
+                  .formatted(damage));
+        });
     if (clusters.size() > 1) {
       List<String> newest = new ArrayList<>();
       for (Map.Entry<String, List<String>> cluster : clusters.entrySet()) {

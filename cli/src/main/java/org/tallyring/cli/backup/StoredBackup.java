@@ -87,23 +87,20 @@ final class StoredBackup {
           needed.size(), i -> progress.at(i, needed.size()), i -> blocks.get(needed.get(i)));
     }
     return namespaces.stream()
-        .map(
-            each ->
-                new SavedNamespace(
-                    each.getDefinition(),
-                    each.getWebhooksList(),
-                    bytesOf(each),
-                    () -> inline(each),
-                    snapshots -> upload(each, snapshots)))
+        .map(each ->
+            new SavedNamespace(
+                each.getDefinition(),
+                each.getWebhooksList(),
+                bytesOf(each),
+                () -> inline(each),
+                snapshots -> upload(each, snapshots)))
         .toList();
   }
 
   private long bytesOf(BackedUpNamespace namespace) {
     return namespace.getRangesList().stream()
-        .mapToLong(
-            range ->
-                stateBytesOf(range)
-                    + range.getFileIdsList().stream().mapToLong(history::bytesOf).sum())
+        .mapToLong(range ->
+            stateBytesOf(range) + range.getFileIdsList().stream().mapToLong(history::bytesOf).sum())
         .sum();
   }
 
@@ -230,15 +227,14 @@ final class StoredBackup {
     chunks.clear();
     Objects.requireNonNull(
             engine.snapshots().captureNamespace(namespace.getDefinition().getUid(), CHUNK_BYTES))
-        .write(
-            chunk ->
-                send.accept(
-                    PortableBlock.newBuilder()
-                        .setChunk(
-                            PortableChunk.newBuilder()
-                                .setPart(rangeId)
-                                .setPieces(ByteString.copyFrom(chunk)))
-                        .build()
-                        .toByteString()));
+        .write(chunk ->
+            send.accept(
+                PortableBlock.newBuilder()
+                    .setChunk(
+                        PortableChunk.newBuilder()
+                            .setPart(rangeId)
+                            .setPieces(ByteString.copyFrom(chunk)))
+                    .build()
+                    .toByteString()));
   }
 }

@@ -43,9 +43,8 @@ final class Replication {
 
   boolean isRunning(String id) {
     return bookies().stream()
-        .anyMatch(
-            bookie ->
-                bookie.getId().equals(id) && bookie.getState() != BookieState.BOOKIE_STATE_GONE);
+        .anyMatch(bookie ->
+            bookie.getId().equals(id) && bookie.getState() != BookieState.BOOKIE_STATE_GONE);
   }
 
   void awaitStop(String bookie) {

@@ -37,16 +37,15 @@ final class ConfigEnvironment {
     Map<String, RawValue> values = new HashMap<>();
     // Sorted, so that errors are reported in a stable order.
     new TreeMap<>(environment)
-        .forEach(
-            (name, text) -> {
-              String key = keys.get(name);
-              RawValue value = new RawValue(text.strip(), "from the environment");
-              if (key != null) {
-                values.put(key, new RawValue(value.text(), "from " + name));
-              } else if (!others.contains(name) && resemblesAny(name, keys.keySet())) {
-                errors.add(name, value, NearestName.expectation(name, keys.keySet()));
-              }
-            });
+        .forEach((name, text) -> {
+          String key = keys.get(name);
+          RawValue value = new RawValue(text.strip(), "from the environment");
+          if (key != null) {
+            values.put(key, new RawValue(value.text(), "from " + name));
+          } else if (!others.contains(name) && resemblesAny(name, keys.keySet())) {
+            errors.add(name, value, NearestName.expectation(name, keys.keySet()));
+          }
+        });
     return values;
   }
 

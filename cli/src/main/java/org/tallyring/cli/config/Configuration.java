@@ -48,14 +48,13 @@ final class Configuration {
 
   private void addKnown(Map<String, RawValue> given, List<Setting<?>> known) {
     List<String> keys = known.stream().map(Setting::key).distinct().toList();
-    given.forEach(
-        (key, value) -> {
-          if (keys.contains(key)) {
-            values.put(key, value);
-          } else {
-            errors.add(key, value, NearestName.expectation(key, keys));
-          }
-        });
+    given.forEach((key, value) -> {
+      if (keys.contains(key)) {
+        values.put(key, value);
+      } else {
+        errors.add(key, value, NearestName.expectation(key, keys));
+      }
+    });
   }
 
   /**

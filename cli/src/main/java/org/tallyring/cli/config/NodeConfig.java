@@ -69,11 +69,10 @@ public record NodeConfig(
         List.of("aggregator.host", "shard.listen", "bookie.listen", "zookeeper.listen")) {
       listen.ifPresent(address -> settings.setDefault(key, address));
     }
-    PORT_OFFSETS.forEach(
-        (role, offset) -> {
-          settings.setDefault(role + ".host", settings.get(HOST));
-          settings.setDefault(role + ".port", settings.get(PORT) + offset);
-        });
+    PORT_OFFSETS.forEach((role, offset) -> {
+      settings.setDefault(role + ".host", settings.get(HOST));
+      settings.setDefault(role + ".port", settings.get(PORT) + offset);
+    });
     for (String role : List.of("shard", "bookie")) {
       settings.setDefault(role + ".id", settings.get(ID));
       settings.setDefault(role + ".zone", settings.get(ZONE));

@@ -212,11 +212,9 @@ public final class KafkaCommand extends ConsoleCommand {
         .applyTo(TallyringClient.builder())
         .servers(server.address().toString())
         .namespace(namespace.name())
-        .onFailure(
-            failed ->
-                rejections.add(
-                    messages.describe(failed.increment()),
-                    String.valueOf(failed.cause().getMessage())))
+        .onFailure(failed ->
+            rejections.add(
+                messages.describe(failed.increment()), String.valueOf(failed.cause().getMessage())))
         .build();
   }
 

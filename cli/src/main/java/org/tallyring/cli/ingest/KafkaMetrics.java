@@ -70,11 +70,10 @@ final class KafkaMetrics {
       ToDoubleFunction<PartitionProgress> value) {
     gauge.register(
         partitions.stream()
-            .map(
-                each ->
-                    MultiGauge.Row.of(
-                        Tags.of("topic", topic, "partition", Integer.toString(each.partition())),
-                        () -> value.applyAsDouble(each)))
+            .map(each ->
+                MultiGauge.Row.of(
+                    Tags.of("topic", topic, "partition", Integer.toString(each.partition())),
+                    () -> value.applyAsDouble(each)))
             .toList(),
         true);
   }

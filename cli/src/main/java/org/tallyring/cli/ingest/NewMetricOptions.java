@@ -101,9 +101,7 @@ final class NewMetricOptions {
     return round == null
         ? Rounding.ROUNDING_UNSPECIFIED
         : MetricFields.rounding(round)
-            .orElseThrow(
-                () ->
-                    CliException.usage(
-                        "--round", String.valueOf(round), MetricFields.ROUNDING_RULE));
+            .orElseThrow(() ->
+                CliException.usage("--round", String.valueOf(round), MetricFields.ROUNDING_RULE));
   }
 }

@@ -102,13 +102,12 @@ final class RecordAmounts {
     if (value != null) {
       increment.setDelta(0).setValue(Decimals.amount(Amounts.number("--value", value)));
     } else if (!amounts.isEmpty()) {
-      amounts.forEach(
-          (metric, amount) ->
-              increment
-                  .setDelta(0)
-                  .putAmounts(
-                      NameArguments.checked("--amount", metric),
-                      Decimals.amount(Amounts.number("--amount", amount))));
+      amounts.forEach((metric, amount) ->
+          increment
+              .setDelta(0)
+              .putAmounts(
+                  NameArguments.checked("--amount", metric),
+                  Decimals.amount(Amounts.number("--amount", amount))));
     } else if (limited) {
       try {
         LimitedDelta.Builder quota =

@@ -130,11 +130,10 @@ public final class ReplayCommand extends ConsoleCommand {
 
     boolean showsProgress = console.terminal().err();
     Rejections rejections =
-        new Rejections(
-            line -> {
-              console.err().print(showsProgress ? CLEAR_LINE : "");
-              console.printEscaped(line);
-            });
+        new Rejections(line -> {
+          console.err().print(showsProgress ? CLEAR_LINE : "");
+          console.printEscaped(line);
+        });
     ReplayTarget target =
         new ReplayTarget(
             server.address(),
@@ -273,13 +272,12 @@ public final class ReplayCommand extends ConsoleCommand {
   private long silently(List<InputFile> inputs, ToLongFunction<Function<ReplayPlan, Replay>> pass) {
     try (Progress progress =
         console.terminal().err() ? new ReplayProgress(inputs) : Progress.SILENT) {
-      return pass.applyAsLong(
-          plan -> {
-            Rejections unreported = new Rejections(line -> {});
-            Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
-            replay.check(inputs);
-            return replay;
-          });
+      return pass.applyAsLong(plan -> {
+        Rejections unreported = new Rejections(line -> {});
+        Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
+        replay.check(inputs);
+        return replay;
+      });
     }
   }
 

@@ -173,11 +173,10 @@ final class ReplayOptions {
     return new ReplayPlan(
         format,
         mapping
-            .spelled(
-                column ->
-                    timeIsOptional && column.equals(time)
-                        ? new ColumnRef(column.option(), column.text(), "")
-                        : column)
+            .spelled(column ->
+                timeIsOptional && column.equals(time)
+                    ? new ColumnRef(column.option(), column.text(), "")
+                    : column)
             .with(rowOptions),
         delimiter(),
         !noHeader,

@@ -203,11 +203,10 @@ final class InitClusterCommand extends ConsoleCommand {
     files.write();
     spec.zones()
         .indispensable(spec.hosts(), spec.zookeepers())
-        .map(
-            zone ->
-                "zone "
-                    + zone
-                    + " has most of the ZooKeeper servers, so the cluster does not survive its loss; spread the servers evenly over three or more zones")
+        .map(zone ->
+            "zone "
+                + zone
+                + " has most of the ZooKeeper servers, so the cluster does not survive its loss; spread the servers evenly over three or more zones")
         .ifPresent(console::note);
     if (isRaised() && Math.min(spec.zookeepers(), hosts.size()) < replicas) {
       console.note(

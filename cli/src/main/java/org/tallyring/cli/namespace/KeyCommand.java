@@ -78,11 +78,10 @@ public final class KeyCommand {
 
     private DeleteKeysResponse delete(DeleteKeysRequest.Builder request, boolean dryRun) {
       DeleteKeysRequest named = request.setDryRun(dryRun).build();
-      return callAdmin(
-          stub ->
-              metric == null
-                  ? stub.deleteKeys(named)
-                  : stub.deleteMetricKeys(KeyDeletions.from(metric, named)));
+      return callAdmin(stub ->
+          metric == null
+              ? stub.deleteKeys(named)
+              : stub.deleteMetricKeys(KeyDeletions.from(metric, named)));
     }
 
     private void print(DeleteKeysResponse deleted) {

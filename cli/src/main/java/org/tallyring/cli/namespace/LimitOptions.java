@@ -50,13 +50,12 @@ final class LimitOptions {
   /** Returns the limits that are set to a number. */
   NamespaceLimits limits() {
     NamespaceLimits.Builder limits = NamespaceLimits.newBuilder();
-    options.forEach(
-        (limit, option) -> {
-          String value = option.getValue();
-          if (value != null && !value.equals(NONE)) {
-            limit.set(limits, number(limit, value));
-          }
-        });
+    options.forEach((limit, option) -> {
+      String value = option.getValue();
+      if (value != null && !value.equals(NONE)) {
+        limit.set(limits, number(limit, value));
+      }
+    });
     return limits.build();
   }
 

@@ -59,9 +59,8 @@ public abstract class AdminCommand extends ConsoleCommand {
    */
   protected final void recordSuccess(Task task) {
     try {
-      callAdmin(
-          stub ->
-              stub.recordTaskSuccess(RecordTaskSuccessRequest.newBuilder().setTask(task).build()));
+      callAdmin(stub ->
+          stub.recordTaskSuccess(RecordTaskSuccessRequest.newBuilder().setTask(task).build()));
     } catch (ConnectorException e) {
       console.note("cannot record the success for monitoring: " + e.getMessage());
     }

@@ -90,14 +90,13 @@ public final class CountCommand extends QueryCommand {
             : new Reports(connection, request);
     List<ByteString> batch = new ArrayList<>();
     int readCode =
-        forEachKey(
-            key -> {
-              batch.add(key);
-              if (batch.size() == output.batchSize()) {
-                output.print(batch);
-                batch.clear();
-              }
-            });
+        forEachKey(key -> {
+          batch.add(key);
+          if (batch.size() == output.batchSize()) {
+            output.print(batch);
+            batch.clear();
+          }
+        });
     if (!batch.isEmpty()) {
       output.print(batch);
     }
@@ -229,13 +228,12 @@ public final class CountCommand extends QueryCommand {
               .collect(Collectors.toMap(QueryRow::getKey, QueryRow::getCount));
       GetCountsResponse.Builder response =
           GetCountsResponse.newBuilder().setLabel(ranking.getLabel());
-      batch.forEach(
-          key ->
-              response
-                  .addCountsBuilder()
-                  .setKey(key)
-                  .setCount(counts.getOrDefault(key, 0L))
-                  .setAbsent(ranking.getLabel().getValues() && !counts.containsKey(key)));
+      batch.forEach(key ->
+          response
+              .addCountsBuilder()
+              .setKey(key)
+              .setCount(counts.getOrDefault(key, 0L))
+              .setAbsent(ranking.getLabel().getValues() && !counts.containsKey(key)));
       return response.build();
     }
 

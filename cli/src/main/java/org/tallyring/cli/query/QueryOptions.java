@@ -61,16 +61,15 @@ final class QueryOptions {
   /** The parameters that were given, in a new map. */
   Map<String, List<String>> values() {
     Map<String, List<String>> values = new HashMap<>();
-    options.forEach(
-        (parameter, option) -> {
-          Object value = option.getValue();
-          if (value instanceof List<?> list) {
-            values.put(parameter, list.stream().map(String::valueOf).toList());
-          } else if (value != null
-              && (!value.equals(false) || !option.originalStringValues().isEmpty())) {
-            values.put(parameter, List.of(value.toString()));
-          }
-        });
+    options.forEach((parameter, option) -> {
+      Object value = option.getValue();
+      if (value instanceof List<?> list) {
+        values.put(parameter, list.stream().map(String::valueOf).toList());
+      } else if (value != null
+          && (!value.equals(false) || !option.originalStringValues().isEmpty())) {
+        values.put(parameter, List.of(value.toString()));
+      }
+    });
     return values;
   }
 

@@ -185,11 +185,10 @@ public final class ServerRoles implements Roles {
                   shard.drainTimeout());
           var unusedReady =
               node.ready()
-                  .thenRun(
-                      () -> {
-                        quiet.complete(false);
-                        printReady(config.id(), scheme(security) + shard.host(), aggregator.port());
-                      });
+                  .thenRun(() -> {
+                    quiet.complete(false);
+                    printReady(config.id(), scheme(security) + shard.host(), aggregator.port());
+                  });
           return () -> {
             KnownNoise.expectAbsentVoters(true);
             node.close();
@@ -372,11 +371,10 @@ public final class ServerRoles implements Roles {
 
   /** Makes the message of a server's failure, which says what to do, the process's last line. */
   private static CompletableFuture<Void> explained(CompletableFuture<Void> end) {
-    return end.exceptionally(
-        failure -> {
-          Throwable cause = Errors.unwrap(failure);
-          throw CliException.failed(String.valueOf(cause.getMessage()), cause);
-        });
+    return end.exceptionally(failure -> {
+      Throwable cause = Errors.unwrap(failure);
+      throw CliException.failed(String.valueOf(cause.getMessage()), cause);
+    });
   }
 
   private static String scheme(ServerSecurity security) {

@@ -114,11 +114,10 @@ public final class SnapshotClient {
       upload(
           name,
           upload ->
-              file.forEach(
-                  block -> {
-                    upload.send(sent[0] == 0 ? header.toByteString() : block);
-                    upload.progress(++sent[0], file.blocks());
-                  }));
+              file.forEach(block -> {
+                upload.send(sent[0] == 0 ? header.toByteString() : block);
+                upload.progress(++sent[0], file.blocks());
+              }));
     } catch (IOException e) {
       throw CliException.failed(file.file() + ": " + reason(e), e);
     }

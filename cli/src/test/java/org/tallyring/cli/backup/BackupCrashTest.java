@@ -41,13 +41,12 @@ final class BackupCrashTest {
 
   private void check(CrashPoint crash, FakeBackupSource source, Path to) throws Throwable {
     parser.parseArgs("--incremental", "--keep=1", "--server=" + source.address(), "--to=" + to);
-    crash.run(
-        () -> {
-          for (String history : List.of("old", "new")) {
-            source.cluster = new FakeBackupSource.Cluster("a", 1, history.hashCode(), history);
-            command.backUpTo(() -> crash.wrap(ObjectStore.class, new DirectoryStore(to)));
-          }
-        });
+    crash.run(() -> {
+      for (String history : List.of("old", "new")) {
+        source.cluster = new FakeBackupSource.Cluster("a", 1, history.hashCode(), history);
+        command.backUpTo(() -> crash.wrap(ObjectStore.class, new DirectoryStore(to)));
+      }
+    });
     // A crash within a write also leaves its temporary file.
     Files.writeString(to.resolve(".write"), "half a block");
     String interrupted = source.cluster.history();

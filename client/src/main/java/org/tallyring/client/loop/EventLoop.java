@@ -33,12 +33,11 @@ public interface EventLoop extends Scheduler, AutoCloseable {
   /** Throws the failure of a future in a task, because a future swallows what its stages throw. */
   default void supervise(CompletableFuture<?> stages) {
     var unused =
-        stages.whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                execute(stages::join);
-              }
-            });
+        stages.whenComplete((result, failure) -> {
+          if (failure != null) {
+            execute(stages::join);
+          }
+        });
   }
 
   /** Drops the queued tasks and stops accepting new ones. */

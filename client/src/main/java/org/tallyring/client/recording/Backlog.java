@@ -167,11 +167,10 @@ final class Backlog {
   /** Completes on the loop when the rows added so far are in their lanes or have failed. */
   CompletableFuture<Void> passed() {
     Barrier barrier = new Barrier(added(), new CompletableFuture<>());
-    loop.execute(
-        () -> {
-          barriers.add(barrier);
-          completeBarriers();
-        });
+    loop.execute(() -> {
+      barriers.add(barrier);
+      completeBarriers();
+    });
     return barrier.passed;
   }
 

@@ -365,27 +365,26 @@ final class Columns {
       CountedPositions counted) {
     LabelDictionary dictionary = labels != null ? labels.dictionary() : null;
     WireFields.Message keyColumns = keys.encoded();
-    return WireFields.encode(
-        batch -> {
-          batch.text(RecordBatch.NAMESPACE_FIELD_NUMBER, namespace);
-          batch.uint64(RecordBatch.RANGE_ID_FIELD_NUMBER, rangeId);
-          batch.uint64(RecordBatch.SEQUENCE_FIELD_NUMBER, sequence);
-          batch.uint64(RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER, rejectionIsFinal ? 1 : 0);
-          batch.uint64(RecordBatch.AGE_MILLIS_FIELD_NUMBER, ageMillis);
-          batch.uint64(RecordBatch.RETURN_COUNTS_FIELD_NUMBER, returnsCounts ? 1 : 0);
-          for (String metric : metrics) {
-            batch.element(RecordBatch.METRICS_FIELD_NUMBER, metric);
-          }
-          keyColumns.writeTo(batch);
-          writeTo(batch);
-          if (locations != null) {
-            locations.writeTo(
-                batch, rows, (part, base) -> counted.describe(part, base, rangeId, metrics));
-          }
-          if (labels != null) {
-            writeLabels(batch, labels, dictionary);
-          }
-        });
+    return WireFields.encode(batch -> {
+      batch.text(RecordBatch.NAMESPACE_FIELD_NUMBER, namespace);
+      batch.uint64(RecordBatch.RANGE_ID_FIELD_NUMBER, rangeId);
+      batch.uint64(RecordBatch.SEQUENCE_FIELD_NUMBER, sequence);
+      batch.uint64(RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER, rejectionIsFinal ? 1 : 0);
+      batch.uint64(RecordBatch.AGE_MILLIS_FIELD_NUMBER, ageMillis);
+      batch.uint64(RecordBatch.RETURN_COUNTS_FIELD_NUMBER, returnsCounts ? 1 : 0);
+      for (String metric : metrics) {
+        batch.element(RecordBatch.METRICS_FIELD_NUMBER, metric);
+      }
+      keyColumns.writeTo(batch);
+      writeTo(batch);
+      if (locations != null) {
+        locations.writeTo(
+            batch, rows, (part, base) -> counted.describe(part, base, rangeId, metrics));
+      }
+      if (labels != null) {
+        writeLabels(batch, labels, dictionary);
+      }
+    });
   }
 
   private void writeLabels(

@@ -151,12 +151,11 @@ final class Lanes implements ShardStream.Listener {
 
   private void sealAwaitedSoon() {
     if (!sealingAwaited.get() && sealingAwaited.compareAndSet(false, true)) {
-      loop.execute(
-          () -> {
-            // Before the scan, so that a row that the scan misses requests another one.
-            sealingAwaited.set(false);
-            sealAwaited();
-          });
+      loop.execute(() -> {
+        // Before the scan, so that a row that the scan misses requests another one.
+        sealingAwaited.set(false);
+        sealAwaited();
+      });
     }
   }
 

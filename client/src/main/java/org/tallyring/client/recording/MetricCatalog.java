@@ -164,12 +164,11 @@ public final class MetricCatalog {
       refreshing =
           lookup
               .get()
-              .handle(
-                  (definition, failure) ->
-                      snapshot =
-                          failure == null
-                              ? new Snapshot(requestedAt, new RowResolver(definition), null)
-                              : failed(requestedAt, failure));
+              .handle((definition, failure) ->
+                  snapshot =
+                      failure == null
+                          ? new Snapshot(requestedAt, new RowResolver(definition), null)
+                          : failed(requestedAt, failure));
       loop.supervise(refreshing);
     }
     return refreshing;

@@ -20,9 +20,7 @@ import org.jspecify.annotations.Nullable;
  * is:
  *
  * <blockquote>
- *
  * A sequence number that may have reached the range always denotes the same increments.
- *
  * </blockquote>
  *
  * <p>Otherwise a delayed attempt could be applied under the number, and the new increments would be

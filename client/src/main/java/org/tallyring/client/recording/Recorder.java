@@ -233,11 +233,10 @@ public final class Recorder {
     CompletableFuture<Void> settled =
         backlog
             .passed()
-            .thenCompose(
-                passed -> {
-                  Lanes open = lanes;
-                  return open == null ? CompletableFuture.completedFuture(null) : open.flush();
-                });
+            .thenCompose(passed -> {
+              Lanes open = lanes;
+              return open == null ? CompletableFuture.completedFuture(null) : open.flush();
+            });
     return unlessEnded(settled);
   }
 

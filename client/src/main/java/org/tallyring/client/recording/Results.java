@@ -143,12 +143,11 @@ final class Results {
         executor(future).execute(() -> future.complete(result));
       }
     }
-    callbacks.execute(
-        () -> {
-          if (undelivered.decrementAndGet() == 0) {
-            onDelivered.run();
-          }
-        });
+    callbacks.execute(() -> {
+      if (undelivered.decrementAndGet() == 0) {
+        onDelivered.run();
+      }
+    });
   }
 
   private Executor executor(CompletableFuture<RecordResult> future) {

@@ -114,15 +114,14 @@ public final class RowResolver {
       return row.delta();
     }
     return Decimals.minorUnits(number, metric)
-        .orElseThrow(
-            () ->
-                TallyringException.definite(
-                    ErrorReason.ERROR_REASON_BAD_DELTA,
-                    (row.kind() == Row.Kind.VALUE ? "value: " : "delta: ")
-                        + number
-                        + " (expected: "
-                        + Decimals.rule(metric)
-                        + ")"));
+        .orElseThrow(() ->
+            TallyringException.definite(
+                ErrorReason.ERROR_REASON_BAD_DELTA,
+                (row.kind() == Row.Kind.VALUE ? "value: " : "delta: ")
+                    + number
+                    + " (expected: "
+                    + Decimals.rule(metric)
+                    + ")"));
   }
 
   private static Labels labels(

@@ -255,35 +255,32 @@ final class ShardStream
   @Override
   public void beforeStart(ClientCallStreamObserver<EncodedStreamRequest> call) {
     this.call = call;
-    call.setOnReadyHandler(
-        () ->
-            loop.execute(
-                () -> {
-                  if (!ended) {
-                    listener.ready(this);
-                  }
-                }));
+    call.setOnReadyHandler(() ->
+        loop.execute(() -> {
+          if (!ended) {
+            listener.ready(this);
+          }
+        }));
   }
 
   @Override
   public void onNext(RecordStreamResponse response) {
-    loop.execute(
-        () -> {
-          if (!ended) {
-            respondedAt = loop.nanoTime();
-            inFlight -= 1 + response.getTogetherCount();
-            idle = inFlight == 0;
-            round.responded(1 + response.getTogetherCount());
-            listener.onResponse(this, response);
-            response.getTogetherList().forEach(each -> listener.onResponse(this, each));
-            if (isIdle()) {
-              if (draining) {
-                reroute();
-              }
-              listener.drained(this);
-            }
+    loop.execute(() -> {
+      if (!ended) {
+        respondedAt = loop.nanoTime();
+        inFlight -= 1 + response.getTogetherCount();
+        idle = inFlight == 0;
+        round.responded(1 + response.getTogetherCount());
+        listener.onResponse(this, response);
+        response.getTogetherList().forEach(each -> listener.onResponse(this, each));
+        if (isIdle()) {
+          if (draining) {
+            reroute();
           }
-        });
+          listener.drained(this);
+        }
+      }
+    });
   }
 
   @Override

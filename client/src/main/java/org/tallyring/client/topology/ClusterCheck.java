@@ -78,21 +78,20 @@ final class ClusterCheck implements ClientInterceptor {
       requestTopology(channel, known.topology);
     }
     var unused =
-        known.topology.whenComplete(
-            (topology, failure) -> {
-              String reason = failure == null ? violation(topology) : ShardChannels.textOf(failure);
-              if (reason == null) {
-                call.apply(new Metadata());
-                return;
-              }
-              // Not cached, because an aggregator can change its cluster on the same connection.
-              peer = null;
-              if (failure != null && (isSeed || isNoCluster(failure))) {
-                call.apply(new Metadata());
-              } else {
-                call.fail(Status.UNAVAILABLE.withDescription(reason));
-              }
-            });
+        known.topology.whenComplete((topology, failure) -> {
+          String reason = failure == null ? violation(topology) : ShardChannels.textOf(failure);
+          if (reason == null) {
+            call.apply(new Metadata());
+            return;
+          }
+          // Not cached, because an aggregator can change its cluster on the same connection.
+          peer = null;
+          if (failure != null && (isSeed || isNoCluster(failure))) {
+            call.apply(new Metadata());
+          } else {
+            call.fail(Status.UNAVAILABLE.withDescription(reason));
+          }
+        });
   }
 
   private @Nullable String violation(Topology topology) {
@@ -127,10 +126,9 @@ final class ClusterCheck implements ClientInterceptor {
           }
         };
     // Other calls share the result, so it must outlast a cancellation of the first.
-    Context.ROOT.run(
-        () ->
-            TopologyServiceGrpc.newStub(channel)
-                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .getTopology(GetTopologyRequest.getDefaultInstance(), observer));
+    Context.ROOT.run(() ->
+        TopologyServiceGrpc.newStub(channel)
+            .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .getTopology(GetTopologyRequest.getDefaultInstance(), observer));
   }
 }

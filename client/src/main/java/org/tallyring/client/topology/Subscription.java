@@ -81,12 +81,11 @@ final class Subscription
 
   @Override
   public void onNext(WatchTopologyResponse message) {
-    loop.execute(
-        () -> {
-          if (!ended) {
-            listener.received(this, message.getTopology());
-          }
-        });
+    loop.execute(() -> {
+      if (!ended) {
+        listener.received(this, message.getTopology());
+      }
+    });
   }
 
   @Override

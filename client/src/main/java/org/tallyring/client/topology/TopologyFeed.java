@@ -218,14 +218,13 @@ public final class TopologyFeed implements AutoCloseable {
 
   /** Adds a listener, which receives the current snapshot, if any, and every later one. */
   public void addListener(Consumer<ClusterTopology> listener) {
-    loop.execute(
-        () -> {
-          listeners.add(listener);
-          ClusterTopology known = current;
-          if (known != null) {
-            listener.accept(known);
-          }
-        });
+    loop.execute(() -> {
+      listeners.add(listener);
+      ClusterTopology known = current;
+      if (known != null) {
+        listener.accept(known);
+      }
+    });
   }
 
   /**
@@ -237,14 +236,12 @@ public final class TopologyFeed implements AutoCloseable {
 
   /** Subscribes to another server, because the current snapshot appears to be stale. */
   public void resubscribe() {
-    loop.execute(
-        () -> {
-          Subscription active = main;
-          if (active != null
-              && loop.nanoTime() - active.startedAt >= MIN_SUBSCRIPTION_AGE.toNanos()) {
-            active.abandon("the topology appears to be stale");
-          }
-        });
+    loop.execute(() -> {
+      Subscription active = main;
+      if (active != null && loop.nanoTime() - active.startedAt >= MIN_SUBSCRIPTION_AGE.toNanos()) {
+        active.abandon("the topology appears to be stale");
+      }
+    });
   }
 
   /**
@@ -252,22 +249,20 @@ public final class TopologyFeed implements AutoCloseable {
    * could otherwise take up to 1 s longer.
    */
   public void tryNow() {
-    loop.execute(
-        () -> {
-          if (waiting) {
-            subscribe();
-          }
-        });
+    loop.execute(() -> {
+      if (waiting) {
+        subscribe();
+      }
+    });
   }
 
   /** Ends the subscriptions. The channels and the loop stay open. */
   @Override
   public void close() {
-    loop.execute(
-        () -> {
-          closed = true;
-          List.copyOf(subscriptions).forEach(open -> open.abandon("the client is closing"));
-        });
+    loop.execute(() -> {
+      closed = true;
+      List.copyOf(subscriptions).forEach(open -> open.abandon("the client is closing"));
+    });
   }
 
   private void subscribe() {

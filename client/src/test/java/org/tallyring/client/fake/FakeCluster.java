@@ -280,10 +280,9 @@ public final class FakeCluster implements AutoCloseable {
 
   /** Creates in-process channels to these shards. */
   public ShardChannels channels() {
-    return new ShardChannels(
-        address ->
-            InProcessChannelBuilder.forName(
-                refusing.contains(address) ? "closed-" + address : address));
+    return new ShardChannels(address ->
+        InProcessChannelBuilder.forName(
+            refusing.contains(address) ? "closed-" + address : address));
   }
 
   public String address(int shard) {
@@ -359,9 +358,8 @@ public final class FakeCluster implements AutoCloseable {
   public synchronized void cut(int shard) {
     List<StreamObserver<RecordStreamResponse>> open = List.copyOf(streams.get(shard));
     streams.get(shard).clear();
-    open.forEach(
-        stream ->
-            stream.onError(Status.UNAVAILABLE.withDescription("cut by the test").asException()));
+    open.forEach(stream ->
+        stream.onError(Status.UNAVAILABLE.withDescription("cut by the test").asException()));
   }
 
   public FakeLedger ledger(int range) {
@@ -497,12 +495,11 @@ public final class FakeCluster implements AutoCloseable {
         WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> responses) {
       ServerCallStreamObserver<WatchTopologyResponse> watcher =
           (ServerCallStreamObserver<WatchTopologyResponse>) responses;
-      watcher.setOnCancelHandler(
-          () -> {
-            synchronized (FakeCluster.this) {
-              watchers.get(shard).remove(watcher);
-            }
-          });
+      watcher.setOnCancelHandler(() -> {
+        synchronized (FakeCluster.this) {
+          watchers.get(shard).remove(watcher);
+        }
+      });
       synchronized (FakeCluster.this) {
         watchers.get(shard).add(watcher);
         if (!isPaused(shard)) {

@@ -107,13 +107,12 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
       cluster
           .ledger(range)
           .positions(request.getSource())
-          .forEach(
-              (part, position) ->
-                  response.addPositions(
-                      SourcePosition.newBuilder()
-                          .setPart(part)
-                          .setRangeId(rangeId)
-                          .setPosition(position)));
+          .forEach((part, position) ->
+              response.addPositions(
+                  SourcePosition.newBuilder()
+                      .setPart(part)
+                      .setRangeId(rangeId)
+                      .setPosition(position)));
     }
     reply.onNext(response.build());
     reply.onCompleted();
@@ -149,17 +148,16 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
     List<Row> rows = cluster.rows();
     request
         .getKeysList()
-        .forEach(
-            key ->
-                response.addCounts(
-                    KeyCount.newBuilder()
-                        .setKey(key)
-                        .setCount(
-                            rows.stream()
-                                .filter(row -> row.metric().equals(request.getMetric()))
-                                .filter(row -> row.key().equals(key.toStringUtf8()))
-                                .mapToLong(Row::delta)
-                                .sum())));
+        .forEach(key ->
+            response.addCounts(
+                KeyCount.newBuilder()
+                    .setKey(key)
+                    .setCount(
+                        rows.stream()
+                            .filter(row -> row.metric().equals(request.getMetric()))
+                            .filter(row -> row.key().equals(key.toStringUtf8()))
+                            .mapToLong(Row::delta)
+                            .sum())));
     reply.onNext(response.build());
     reply.onCompleted();
   }

@@ -119,12 +119,11 @@ public final class FakeLedger {
   /** The last applied position of each part of a source. */
   Map<String, Long> positions(String source) {
     Map<String, Long> found = new HashMap<>();
-    positions.forEach(
-        (part, position) -> {
-          if (part.source.equals(source)) {
-            found.put(part.part, position);
-          }
-        });
+    positions.forEach((part, position) -> {
+      if (part.source.equals(source)) {
+        found.put(part.part, position);
+      }
+    });
     return found;
   }
 
@@ -212,11 +211,10 @@ public final class FakeLedger {
   public void forgetSessions(long nanoTime, Duration maxDelay) {
     sessions
         .keySet()
-        .removeIf(
-            session -> {
-              Long ackedAt = firstAckedAt.get(session);
-              return ackedAt != null && nanoTime - ackedAt > maxDelay.toNanos();
-            });
+        .removeIf(session -> {
+          Long ackedAt = firstAckedAt.get(session);
+          return ackedAt != null && nanoTime - ackedAt > maxDelay.toNanos();
+        });
   }
 
   /** The applied rows, in order. */

@@ -42,13 +42,12 @@ final class FakeTopKService extends TopKServiceGrpc.TopKServiceImplBase {
     counts.entrySet().stream()
         .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
         .limit(request.getK())
-        .forEach(
-            entry ->
-                response.addItems(
-                    RankedKey.newBuilder()
-                        .setRank(response.getItemsCount() + 1)
-                        .setKey(ByteString.copyFromUtf8(entry.getKey()))
-                        .setCount(entry.getValue())));
+        .forEach(entry ->
+            response.addItems(
+                RankedKey.newBuilder()
+                    .setRank(response.getItemsCount() + 1)
+                    .setKey(ByteString.copyFromUtf8(entry.getKey()))
+                    .setCount(entry.getValue())));
     responses.onNext(response.build());
     responses.onCompleted();
   }

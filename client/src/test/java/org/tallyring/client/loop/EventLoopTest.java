@@ -31,10 +31,9 @@ final class EventLoopTest {
   void aTaskThatThrowsDoesNotEndTheLoop() {
     try (EventLoop loop = NetworkLoop.start("a-name")) {
       CompletableFuture<String> next = new CompletableFuture<>();
-      loop.execute(
-          () -> {
-            throw new IllegalStateException("thrown by the test");
-          });
+      loop.execute(() -> {
+        throw new IllegalStateException("thrown by the test");
+      });
       loop.schedule(() -> next.complete("ran"), Duration.ofMillis(1));
 
       assertThat(next.join()).isEqualTo("ran");
@@ -47,11 +46,10 @@ final class EventLoopTest {
     Error thrown = new NoClassDefFoundError("thrown by the test");
     try (EventLoop loop = NetworkLoop.start("a-name")) {
       CompletableFuture<Throwable> failure = loop.stopOnFailure();
-      loop.execute(
-          () -> {
-            loop.execute(() -> never.complete("ran"));
-            throw thrown;
-          });
+      loop.execute(() -> {
+        loop.execute(() -> never.complete("ran"));
+        throw thrown;
+      });
 
       assertThat(failure.join()).isSameAs(thrown);
     }
@@ -63,13 +61,12 @@ final class EventLoopTest {
     EventLoop loop = NetworkLoop.start("a-name");
     CompletableFuture<Thread> thread = new CompletableFuture<>();
     CompletableFuture<String> never = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          loop.close();
-          loop.execute(() -> never.complete("ran"));
-          loop.schedule(() -> never.complete("ran"), Duration.ZERO);
-          thread.complete(Thread.currentThread());
-        });
+    loop.execute(() -> {
+      loop.close();
+      loop.execute(() -> never.complete("ran"));
+      loop.schedule(() -> never.complete("ran"), Duration.ZERO);
+      thread.complete(Thread.currentThread());
+    });
 
     thread.join().join();
     loop.execute(() -> never.complete("ran"));

@@ -21,11 +21,10 @@ public final class ManualLoop extends ManualScheduler implements EventLoop {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              advance(Duration.ofMillis(20));
-              return done.isDone();
-            });
+        .until(() -> {
+          advance(Duration.ofMillis(20));
+          return done.isDone();
+        });
     done.join();
   }
 

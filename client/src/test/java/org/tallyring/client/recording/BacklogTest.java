@@ -33,11 +33,10 @@ final class BacklogTest {
   @Test
   void aMisspelledMetricIsReportedWithoutReachingAShardOrDelayingOthers() {
     Set<String> sent = new HashSet<>();
-    harness.cluster.faults(
-        request -> {
-          sent.addAll(request.getBatch().getMetricsList());
-          return Fault.NONE;
-        });
+    harness.cluster.faults(request -> {
+      sent.addAll(request.getBatch().getMetricsList());
+      return Fault.NONE;
+    });
     for (int i = 0; i < 100; i++) {
       harness.recorder.record(row("clikcs", null));
       CompletableFuture<RecordResult> good = harness.record("a", 1);
@@ -154,11 +153,10 @@ final class BacklogTest {
     CompletableFuture<NamespaceDefinition> slow = new CompletableFuture<>();
     harness.definition = () -> slow;
     List<Integer> ages = new ArrayList<>();
-    harness.cluster.faults(
-        request -> {
-          ages.add(request.getBatch().getAgeMillis());
-          return Fault.NONE;
-        });
+    harness.cluster.faults(request -> {
+      ages.add(request.getBatch().getAgeMillis());
+      return Fault.NONE;
+    });
     for (int i = 0; i < 2; i++) {
       var unused = harness.recorder.recordAsync(row("likes", null));
       harness.advance(Duration.ofSeconds(1));

@@ -43,11 +43,10 @@ final class BatchingTest {
       harness.record(key(range, 0), 1);
     }
     harness.advance(Duration.ofSeconds(1));
-    harness.cluster.faults(
-        request -> {
-          batchRows.add(request.getBatch().getKeyLengthsCount());
-          return Fault.NONE;
-        });
+    harness.cluster.faults(request -> {
+      batchRows.add(request.getBatch().getKeyLengthsCount());
+      return Fault.NONE;
+    });
   }
 
   @Test
@@ -166,11 +165,10 @@ final class BatchingTest {
       AtomicInteger rows = new AtomicInteger();
       // Shards that respond at the same instant would keep the callers together without rounds.
       Random delays = new Random(seed);
-      slow.cluster.delays(
-          () -> {
-            sendTimes.add(slow.loop.nanoTime());
-            return Duration.ofNanos(delays.nextInt(10_000_000, 20_000_000));
-          });
+      slow.cluster.delays(() -> {
+        sendTimes.add(slow.loop.nanoTime());
+        return Duration.ofNanos(delays.nextInt(10_000_000, 20_000_000));
+      });
       Random keys = new Random(seed);
       for (int caller = 0; caller < 50; caller++) {
         callRepeatedly(slow, keys);
@@ -178,11 +176,10 @@ final class BatchingTest {
       }
       slow.advance(Duration.ofSeconds(2));
       sendTimes.clear();
-      slow.cluster.faults(
-          request -> {
-            rows.addAndGet(request.getBatch().getKeyLengthsCount());
-            return Fault.NONE;
-          });
+      slow.cluster.faults(request -> {
+        rows.addAndGet(request.getBatch().getKeyLengthsCount());
+        return Fault.NONE;
+      });
       slow.advance(Duration.ofSeconds(1));
 
       assertThat(sendTimes).hasSizeGreaterThan(40);
@@ -239,11 +236,10 @@ final class BatchingTest {
   void batchesPerSecondDoNotGrowWithTheRanges(int ranges) {
     try (RecorderHarness wide = new RecorderHarness(ranges, 1)) {
       AtomicInteger batches = new AtomicInteger();
-      wide.cluster.faults(
-          request -> {
-            batches.incrementAndGet();
-            return Fault.NONE;
-          });
+      wide.cluster.faults(request -> {
+        batches.incrementAndGet();
+        return Fault.NONE;
+      });
       for (int i = 0; i < 20_000; i++) {
         wide.recorder.record(Row.of("clicks", ("key-" + i).getBytes(StandardCharsets.UTF_8)));
         wide.advance(Duration.ofNanos(50_000));

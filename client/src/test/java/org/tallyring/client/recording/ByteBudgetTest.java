@@ -63,15 +63,14 @@ final class ByteBudgetTest {
     budget.acquire(100);
     List<Object> seen = new ArrayList<>();
     Thread caller =
-        new Thread(
-            () -> {
-              try {
-                budget.acquire(1);
-              } catch (TallyringException failure) {
-                seen.add(failure.reason());
-                seen.add(Thread.currentThread().isInterrupted());
-              }
-            });
+        new Thread(() -> {
+          try {
+            budget.acquire(1);
+          } catch (TallyringException failure) {
+            seen.add(failure.reason());
+            seen.add(Thread.currentThread().isInterrupted());
+          }
+        });
     caller.start();
     await().until(() -> budget.waiting() == 1);
 

@@ -179,13 +179,12 @@ final class ExactlyOnceTest {
         (failure.cause().isInDoubt() ? inDoubt : failed)
             .merge(failure.increment().key(), 1, Integer::sum);
       }
-      fireAndForget.forEach(
-          (key, recorded) -> {
-            int max = recorded - failed.getOrDefault(key, 0);
-            assertThat(applied.getOrDefault(key, 0))
-                .as("seed %d, increments alike of %s", seed, key)
-                .isBetween(max - inDoubt.getOrDefault(key, 0), max);
-          });
+      fireAndForget.forEach((key, recorded) -> {
+        int max = recorded - failed.getOrDefault(key, 0);
+        assertThat(applied.getOrDefault(key, 0))
+            .as("seed %d, increments alike of %s", seed, key)
+            .isBetween(max - inDoubt.getOrDefault(key, 0), max);
+      });
       assertThat(expireSessions || inDoubt.isEmpty()).as("seed %d: in doubt", seed).isTrue();
     }
 

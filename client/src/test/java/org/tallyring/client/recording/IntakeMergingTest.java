@@ -26,15 +26,14 @@ class IntakeMergingTest {
 
     List<Intake.AppendResult> results =
         LongStream.of(1, 1, -1, -1)
-            .mapToObj(
-                delta ->
-                    intake.append(
-                        Row.of("stock", new byte[] {'a'}).withDelta(delta),
-                        1,
-                        1,
-                        null,
-                        null,
-                        Intake.NOW))
+            .mapToObj(delta ->
+                intake.append(
+                    Row.of("stock", new byte[] {'a'}).withDelta(delta),
+                    1,
+                    1,
+                    null,
+                    null,
+                    Intake.NOW))
             .toList();
 
     assertThat(results).containsExactly(FIRST, REPEATED, ADDED, ADDED);

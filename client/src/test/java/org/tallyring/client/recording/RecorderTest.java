@@ -87,11 +87,10 @@ final class RecorderTest {
   @Test
   void whileSealedBatchesWaitTheNextOneGrows() {
     List<Integer> sent = new ArrayList<>();
-    harness.cluster.faults(
-        request -> {
-          sent.add(request.getBatch().getKeyLengthsCount());
-          return Fault.NONE;
-        });
+    harness.cluster.faults(request -> {
+      sent.add(request.getBatch().getKeyLengthsCount());
+      return Fault.NONE;
+    });
     harness.cluster.delays(() -> Duration.ofSeconds(1));
     for (int i = 0; i < 3 * RecordingSettings.BATCHES_IN_FLIGHT; i++) {
       harness.record("clicks", "key-" + i, 1, 5000);
@@ -135,11 +134,10 @@ final class RecorderTest {
   @Test
   void eachAttemptCarriesTheAgeOfRowsWithoutATime() {
     List<Integer> ages = new ArrayList<>();
-    harness.cluster.faults(
-        request -> {
-          ages.add(request.getBatch().getAgeMillis());
-          return ages.size() == 1 ? Fault.ANSWER_LOST : Fault.NONE;
-        });
+    harness.cluster.faults(request -> {
+      ages.add(request.getBatch().getAgeMillis());
+      return ages.size() == 1 ? Fault.ANSWER_LOST : Fault.NONE;
+    });
     harness.record("a", 1);
     harness.loop.runAll();
     harness.record("clicks", "b", 1, 5000);
@@ -163,13 +161,12 @@ final class RecorderTest {
       harness.advance(Duration.ofMillis(30));
     }
     assertThat(harness.recorder.bytesInFlight()).isGreaterThan(20L * Lanes.BATCH_BYTES);
-    harness.cluster.faults(
-        request -> {
-          long countedAt = harness.loop.nanoTime() - request.getBatch().getAgeMillis() * 1_000_000L;
-          FakeLedger.rows(request.getBatch())
-              .forEach(row -> errors.add(Math.abs(recordedAt.get(errors.size()) - countedAt)));
-          return Fault.NONE;
-        });
+    harness.cluster.faults(request -> {
+      long countedAt = harness.loop.nanoTime() - request.getBatch().getAgeMillis() * 1_000_000L;
+      FakeLedger.rows(request.getBatch())
+          .forEach(row -> errors.add(Math.abs(recordedAt.get(errors.size()) - countedAt)));
+      return Fault.NONE;
+    });
     harness.cluster.start(0);
     harness.advance(Duration.ofSeconds(10));
 
@@ -232,11 +229,10 @@ final class RecorderTest {
     assertThat(failureOf(bad)).hasMessage("key: bad (expected: a good one)");
     assertThat(harness.failures)
         .singleElement()
-        .satisfies(
-            failure -> {
-              assertThat(failure.increment().key()).isEqualTo("bad too");
-              assertThat(failure.increment().delta()).isEqualTo(4);
-            });
+        .satisfies(failure -> {
+          assertThat(failure.increment().key()).isEqualTo("bad too");
+          assertThat(failure.increment().delta()).isEqualTo(4);
+        });
     assertThat(harness.cluster.rows()).extracting(FakeLedger.Row::delta).containsExactly(1L, 3L);
     assertThat(harness.cluster.ledger(0).sessions()).isEqualTo(1);
   }
@@ -350,11 +346,10 @@ final class RecorderTest {
   void onlyTheRetryOfAnAttemptInDoubtRequestsAFinalRejection() {
     List<Fault> faults = List.of(Fault.OVERLOADED, Fault.CUT_BEFORE, Fault.NONE);
     List<Boolean> finalRejectionFlags = new ArrayList<>();
-    harness.cluster.faults(
-        request -> {
-          finalRejectionFlags.add(request.getBatch().getRejectionIsFinal());
-          return faults.get(finalRejectionFlags.size() - 1);
-        });
+    harness.cluster.faults(request -> {
+      finalRejectionFlags.add(request.getBatch().getRejectionIsFinal());
+      return faults.get(finalRejectionFlags.size() - 1);
+    });
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofSeconds(5));
 
@@ -456,14 +451,13 @@ final class RecorderTest {
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofMillis(1_500));
     AtomicBoolean announced = new AtomicBoolean();
-    harness.cluster.faults(
-        request -> {
-          if (announced.getAndSet(true)) {
-            return Fault.NONE;
-          }
-          harness.cluster.move(0, 0);
-          return Fault.IN_DOUBT_LOST;
-        });
+    harness.cluster.faults(request -> {
+      if (announced.getAndSet(true)) {
+        return Fault.NONE;
+      }
+      harness.cluster.move(0, 0);
+      return Fault.IN_DOUBT_LOST;
+    });
     while (!announced.get()) {
       harness.advance(Duration.ofMillis(10));
     }
@@ -477,12 +471,11 @@ final class RecorderTest {
   void probesAnUnavailableRangeWithOneBatchAndBackoff() {
     List<Long> sequences = new ArrayList<>();
     List<Long> times = new ArrayList<>();
-    harness.cluster.faults(
-        request -> {
-          sequences.add(request.getBatch().getSequence());
-          times.add(harness.loop.nanoTime());
-          return Fault.IN_HANDOFF;
-        });
+    harness.cluster.faults(request -> {
+      sequences.add(request.getBatch().getSequence());
+      times.add(harness.loop.nanoTime());
+      return Fault.IN_HANDOFF;
+    });
     List<CompletableFuture<RecordResult>> results = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       results.add(harness.record("a", i + 1));
@@ -510,11 +503,10 @@ final class RecorderTest {
   @Test
   void limitsTheBatchesInFlight() {
     AtomicInteger arrived = new AtomicInteger();
-    harness.cluster.faults(
-        request -> {
-          arrived.incrementAndGet();
-          return Fault.ANSWER_LOST;
-        });
+    harness.cluster.faults(request -> {
+      arrived.incrementAndGet();
+      return Fault.ANSWER_LOST;
+    });
     for (int i = 0; i < 20; i++) {
       harness.record("a", i + 1);
       harness.recorder.sendNow();

@@ -61,11 +61,10 @@ final class SourcesTest {
           new RecorderHarness(RANGES, 3, Duration.ofHours(1), 64 << 20, seed)) {
         int faultPercent = random.nextInt(40);
         harness.cluster.delays(() -> Duration.ofMillis(random.nextInt(20)));
-        harness.cluster.faults(
-            request ->
-                random.nextInt(100) < faultPercent
-                    ? FAULTS[random.nextInt(FAULTS.length)]
-                    : Fault.NONE);
+        harness.cluster.faults(request ->
+            random.nextInt(100) < faultPercent
+                ? FAULTS[random.nextInt(FAULTS.length)]
+                : Fault.NONE);
         // Abandoned readers keep sending what they have read, like zombie processes.
         List<Recorder> readers = new ArrayList<>(List.of(harness.recorder));
         int next = 0;

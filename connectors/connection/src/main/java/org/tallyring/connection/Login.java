@@ -40,13 +40,12 @@ public record Login(
    * @throws ConnectorException if a file cannot be used
    */
   public Credentials credentials() {
-    return orUsageError(
-        () ->
-            Credentials.of(
-                encrypted ? CertificateFiles.open(certificate, key, authorities) : null,
-                tokenFile != null
-                    ? ShownToken.in(tokenFile)
-                    : token == null ? null : ShownToken.of(token)));
+    return orUsageError(() ->
+        Credentials.of(
+            encrypted ? CertificateFiles.open(certificate, key, authorities) : null,
+            tokenFile != null
+                ? ShownToken.in(tokenFile)
+                : token == null ? null : ShownToken.of(token)));
   }
 
   /**

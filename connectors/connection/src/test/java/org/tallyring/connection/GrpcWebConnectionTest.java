@@ -91,19 +91,18 @@ final class GrpcWebConnectionTest {
 
   /** Sends the same response to each request, then closes. Completes with the last request. */
   private CompletableFuture<String> serve(String response, String... payloads) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try (Socket caller = server.accept()) {
-            String request = "";
-            for (String payload : payloads) {
-              request = read(caller.getInputStream(), payload);
-              caller.getOutputStream().write(response.getBytes(ISO_8859_1));
-            }
-            return request;
-          } catch (IOException e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      try (Socket caller = server.accept()) {
+        String request = "";
+        for (String payload : payloads) {
+          request = read(caller.getInputStream(), payload);
+          caller.getOutputStream().write(response.getBytes(ISO_8859_1));
+        }
+        return request;
+      } catch (IOException e) {
+        throw new IllegalStateException(e);
+      }
+    });
   }
 
   private static String read(InputStream in, String end) throws IOException {

@@ -65,10 +65,9 @@ final class ServerConnectionTest {
   void mutatingCallUsesAChannel() {
     CompletableFuture<String> firstBytes = responder(new byte[0]);
 
-    assertThatThrownBy(
-            () ->
-                connection.admin(
-                    stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
+    assertThatThrownBy(() ->
+            connection.admin(
+                stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
         .isInstanceOf(ConnectorException.class);
     assertThat(firstBytes.join()).isEqualTo(HTTP2_PREFACE);
   }
@@ -76,18 +75,15 @@ final class ServerConnectionTest {
   @Test
   void fallbackOfAnotherThreadDoesNotDisturbACallInFlight() throws IOException {
     CompletableFuture<GetNamespaceResponse> read =
-        CompletableFuture.supplyAsync(
-            () ->
-                connection.admin(
-                    stub -> stub.getNamespace(GetNamespaceRequest.getDefaultInstance())));
+        CompletableFuture.supplyAsync(() ->
+            connection.admin(stub -> stub.getNamespace(GetNamespaceRequest.getDefaultInstance())));
     try (Socket reader = server.accept()) {
       server.close();
       assertThat(reader.getInputStream().readNBytes(4)).asString(ISO_8859_1).isEqualTo("POST");
 
-      assertThatThrownBy(
-              () ->
-                  connection.admin(
-                      stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
+      assertThatThrownBy(() ->
+              connection.admin(
+                  stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
           .isInstanceOf(ConnectorException.class);
       reader.getOutputStream().write(response(new byte[0]));
 
@@ -99,21 +95,19 @@ final class ServerConnectionTest {
   private CompletableFuture<String> responder(byte[] message) {
     CompletableFuture<String> firstBytes = new CompletableFuture<>();
     Thread responder =
-        new Thread(
-            () -> {
-              try (Socket caller = server.accept()) {
-                // Refuse further connections.
-                server.close();
-                firstBytes.complete(
-                    new String(
-                        caller.getInputStream().readNBytes(HTTP2_PREFACE.length()), ISO_8859_1));
-                caller.getOutputStream().write(response(message));
-                // Wait until the client closes the connection.
-                caller.getInputStream().readAllBytes();
-              } catch (IOException e) {
-                firstBytes.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try (Socket caller = server.accept()) {
+            // Refuse further connections.
+            server.close();
+            firstBytes.complete(
+                new String(caller.getInputStream().readNBytes(HTTP2_PREFACE.length()), ISO_8859_1));
+            caller.getOutputStream().write(response(message));
+            // Wait until the client closes the connection.
+            caller.getInputStream().readAllBytes();
+          } catch (IOException e) {
+            firstBytes.completeExceptionally(e);
+          }
+        });
     responder.setDaemon(true);
     responder.start();
     return firstBytes;

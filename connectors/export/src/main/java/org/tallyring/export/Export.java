@@ -101,12 +101,11 @@ final class Export {
     for (ExportedSeries series : allSeries) {
       // Otherwise the retry of an incomplete export would succeed.
       stored(series)
-          .forEach(
-              (window, revision) -> {
-                if (revision == ExportTarget.FROZEN_INCOMPLETE && scope.contains(window)) {
-                  listener.incomplete(window, EXPIRED_KEYS);
-                }
-              });
+          .forEach((window, revision) -> {
+            if (revision == ExportTarget.FROZEN_INCOMPLETE && scope.contains(window)) {
+              listener.incomplete(window, EXPIRED_KEYS);
+            }
+          });
       for (ExportedSeries.MissingWindow missingWindow : series.missing()) {
         if (stopped.getAsBoolean()) {
           return allSeries;
@@ -274,12 +273,11 @@ final class Export {
         .revisions()
         .subMap(
             window.at(Math.min(firstStart, series.last().startMillis())), true, series.last(), true)
-        .forEach(
-            (stored, revision) -> {
-              if (revision == ExportTarget.OUTDATED && !visited.contains(stored)) {
-                series.missing().add(new ExportedSeries.MissingWindow(stored, 0));
-              }
-            });
+        .forEach((stored, revision) -> {
+          if (revision == ExportTarget.OUTDATED && !visited.contains(stored)) {
+            series.missing().add(new ExportedSeries.MissingWindow(stored, 0));
+          }
+        });
     series.missing().sort(Comparator.comparing(ExportedSeries.MissingWindow::window));
   }
 

@@ -184,13 +184,12 @@ final class ExportedRankings {
     return new Page(
         topKeys.getLabel(),
         topKeys.getItemsList().stream()
-            .map(
-                item ->
-                    RankedRow.newBuilder()
-                        .setRank(item.getRank())
-                        .setKey(item.getKey())
-                        .setCount(item.getCount())
-                        .build())
+            .map(item ->
+                RankedRow.newBuilder()
+                    .setRank(item.getRank())
+                    .setKey(item.getKey())
+                    .setCount(item.getCount())
+                    .build())
             .toList(),
         "");
   }
@@ -208,13 +207,12 @@ final class ExportedRankings {
           QueryRequest.newBuilder()
               .addAllWhere(
                   labels.entrySet().stream()
-                      .map(
-                          label ->
-                              Filter.newBuilder()
-                                  .setName(label.getKey())
-                                  .setOperator(Filter.Operator.OPERATOR_IN)
-                                  .addValues(label.getValue())
-                                  .build())
+                      .map(label ->
+                          Filter.newBuilder()
+                              .setName(label.getKey())
+                              .setOperator(Filter.Operator.OPERATOR_IN)
+                              .addValues(label.getValue())
+                              .build())
                       .toList())
               .setPageSize(Limits.RANKED_KEYS)
               .setPageToken(token));
@@ -266,9 +264,8 @@ final class ExportedRankings {
     List<Group> groups = new ArrayList<>();
     for (QueryRow row : response.getTotal().getRowsList()) {
       Map<String, String> labels = new LinkedHashMap<>();
-      by.forEach(
-          label ->
-              labels.put(label, by.size() == 1 ? row.getValue() : row.getValues(labels.size())));
+      by.forEach(label ->
+          labels.put(label, by.size() == 1 ? row.getValue() : row.getValues(labels.size())));
       groups.add(new Group(labels, keys(row), row.getKeys()));
     }
     return groups;
@@ -281,13 +278,12 @@ final class ExportedRankings {
 
   private static List<RankedRow> keys(QueryRow parent) {
     return parent.getRowsList().stream()
-        .map(
-            row ->
-                RankedRow.newBuilder()
-                    .setRank(row.getRank())
-                    .setKey(row.getKey())
-                    .setCount(row.getCount())
-                    .build())
+        .map(row ->
+            RankedRow.newBuilder()
+                .setRank(row.getRank())
+                .setKey(row.getKey())
+                .setCount(row.getCount())
+                .build())
         .toList();
   }
 

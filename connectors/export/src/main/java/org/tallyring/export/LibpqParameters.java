@@ -103,13 +103,12 @@ final class LibpqParameters {
    */
   static Properties translate(Map<String, String> url, Map<String, String> environment) {
     Map<String, String> inherited = new HashMap<>();
-    VARIABLES.forEach(
-        (variable, name) -> {
-          String value = environment.getOrDefault(variable, "");
-          if (!value.isEmpty() && !url.containsKey(name)) {
-            put(inherited, variable, name, value);
-          }
-        });
+    VARIABLES.forEach((variable, name) -> {
+      String value = environment.getOrDefault(variable, "");
+      if (!value.isEmpty() && !url.containsKey(name)) {
+        put(inherited, variable, name, value);
+      }
+    });
     Map<String, String> explicit = new HashMap<>();
     url.forEach((name, value) -> put(explicit, "--to: the parameter " + name, name, value));
     String ssl = explicit.get("ssl");

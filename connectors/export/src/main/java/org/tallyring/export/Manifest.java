@@ -85,12 +85,10 @@ final class Manifest {
     boolean same = stored.subject().equals(subject);
     stored
         .revisions()
-        .forEach(
-            (name, revision) ->
-                manifest.revisions.put(
-                    MetricWindow.named(name, calendar),
-                    subject.revisionOf(
-                        revision, same, stored.subject().rows(), store.describe(""))));
+        .forEach((name, revision) ->
+            manifest.revisions.put(
+                MetricWindow.named(name, calendar),
+                subject.revisionOf(revision, same, stored.subject().rows(), store.describe(""))));
     return manifest;
   }
 

@@ -23,12 +23,11 @@ record Subject(String namespace, long namespaceUid, String rows) {
     return where.isEmpty()
         ? layout
         : where.stream()
-            .map(
-                filter ->
-                    filter.toBuilder()
-                        .clearValues()
-                        .addAllValues(new TreeSet<>(filter.getValuesList()))
-                        .build())
+            .map(filter ->
+                filter.toBuilder()
+                    .clearValues()
+                    .addAllValues(new TreeSet<>(filter.getValuesList()))
+                    .build())
             .map(FilterText::format)
             .distinct()
             .sorted()

@@ -414,14 +414,10 @@ final class ExportRunTest {
     rankings.count(1, 0, Map.of("a", 5L));
     export(Scope.ALL);
 
-    assertThatThrownBy(
-            () ->
-                DirectoryTarget.at(
-                        () -> new DirectoryStore(exportDirectory),
-                        new JsonLinesFormat(),
-                        "other",
-                        "")
-                    .open(1, Calendar.UTC))
+    assertThatThrownBy(() ->
+            DirectoryTarget.at(
+                    () -> new DirectoryStore(exportDirectory), new JsonLinesFormat(), "other", "")
+                .open(1, Calendar.UTC))
         .isInstanceOf(ConnectorException.class)
         .hasMessageContaining("holds an export of namespace shop; use a separate directory");
   }

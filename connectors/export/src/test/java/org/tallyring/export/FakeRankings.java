@@ -87,14 +87,13 @@ final class FakeRankings implements AutoCloseable {
   void count(int before, long revision, Map<String, Long> counts) {
     List<RankedRow> rows = new ArrayList<>();
     new LinkedHashMap<>(counts)
-        .forEach(
-            (key, count) ->
-                rows.add(
-                    RankedRow.newBuilder()
-                        .setRank(rows.size() + 1L)
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setCount(count)
-                        .build()));
+        .forEach((key, count) ->
+            rows.add(
+                RankedRow.newBuilder()
+                    .setRank(rows.size() + 1L)
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setCount(count)
+                    .build()));
     hours.put(hour(before), new Hour(revision, rows));
   }
 
@@ -182,13 +181,12 @@ final class FakeRankings implements AutoCloseable {
             .subMap(
                 ProtoTimes.millis(request.getWindow().getStartTime()),
                 ProtoTimes.millis(request.getWindow().getEndTime()))
-            .forEach(
-                (start, hour) ->
-                    series
-                        .getTotalBuilder()
-                        .addRowsBuilder()
-                        .setStartTime(ProtoTimes.timestamp(start))
-                        .setCount(hour.rows().stream().mapToLong(RankedRow::getCount).sum()));
+            .forEach((start, hour) ->
+                series
+                    .getTotalBuilder()
+                    .addRowsBuilder()
+                    .setStartTime(ProtoTimes.timestamp(start))
+                    .setCount(hour.rows().stream().mapToLong(RankedRow::getCount).sum()));
         reply(observer, series.build());
         return;
       }
@@ -196,10 +194,9 @@ final class FakeRankings implements AutoCloseable {
       Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
       List<RankedRow> rows =
           hour.rows().stream()
-              .filter(
-                  row ->
-                      FilterText.accepts(
-                          request.getWhere(0), row.getKey().toStringUtf8().substring(0, 2)))
+              .filter(row ->
+                  FilterText.accepts(
+                      request.getWhere(0), row.getKey().toStringUtf8().substring(0, 2)))
               .toList();
       int index = request.getPageToken().isEmpty() ? 0 : Integer.parseInt(request.getPageToken());
       QueryResponse.Builder response =

@@ -112,12 +112,11 @@ final class CheckedFiles {
 
   /** Reports each finding once for all the files that share it. */
   void reportByFinding(Map<String, List<String>> found) {
-    found.forEach(
-        (message, names) -> {
-          int others = names.size() - 1;
-          String more = others == 0 ? "" : " and " + others + " more";
-          notes.accept(names.get(0) + more + ": " + message);
-        });
+    found.forEach((message, names) -> {
+      int others = names.size() - 1;
+      String more = others == 0 ? "" : " and " + others + " more";
+      notes.accept(names.get(0) + more + ": " + message);
+    });
   }
 
   private FileForm detectForm(InputFile file, Content content) throws IOException {
@@ -190,50 +189,48 @@ final class CheckedFiles {
    */
   void settle(NamespaceMetrics metrics, LogPositions positions, boolean detectsMarks) {
     Set<InputFile> added = new HashSet<>();
-    forEachFile(
-        (file, form, content) -> {
-          if (form.format().isLog() || positions.skips(file)) {
-            return;
-          }
-          CountedLines counted = positions.resumed(file, form);
-          if (counted != null && counted.predatesDialects()) {
-            requireUnchangedRules(file, form);
-            return;
-          }
-          Dialect dialect = counted == null ? null : counted.dialect();
-          FileScanner scanner = new FileScanner(plan, file, content, note -> noteOnce(file, note));
-          if (dialect == null) {
-            dialect = Dialect.of(scanner.quoting(form));
-            added.add(file);
-          } else if (plan.quoting() != null && plan.quoting() != dialect.quoting()) {
-            noteOnce(
-                file,
-                file.name()
-                    + ": --quote has no effect: the file keeps the quoting of its first import. To change it, run this command with --undo first");
-          }
-          InputColumns columns =
-              detectsMarks ? scanner.withConditionMarks(dialect, counted) : plan.columns();
-          if (!dialect.equals(dialect(file)) || !columns.equals(plan.columns())) {
-            dialects.put(file, dialect);
-            forms.put(
-                file,
-                FileFormatDetector.of(plan.with(columns), file.name(), content, dialect)
-                    .withTimes(form.order(), form.dateHours()));
-          }
-        });
+    forEachFile((file, form, content) -> {
+      if (form.format().isLog() || positions.skips(file)) {
+        return;
+      }
+      CountedLines counted = positions.resumed(file, form);
+      if (counted != null && counted.predatesDialects()) {
+        requireUnchangedRules(file, form);
+        return;
+      }
+      Dialect dialect = counted == null ? null : counted.dialect();
+      FileScanner scanner = new FileScanner(plan, file, content, note -> noteOnce(file, note));
+      if (dialect == null) {
+        dialect = Dialect.of(scanner.quoting(form));
+        added.add(file);
+      } else if (plan.quoting() != null && plan.quoting() != dialect.quoting()) {
+        noteOnce(
+            file,
+            file.name()
+                + ": --quote has no effect: the file keeps the quoting of its first import. To change it, run this command with --undo first");
+      }
+      InputColumns columns =
+          detectsMarks ? scanner.withConditionMarks(dialect, counted) : plan.columns();
+      if (!dialect.equals(dialect(file)) || !columns.equals(plan.columns())) {
+        dialects.put(file, dialect);
+        forms.put(
+            file,
+            FileFormatDetector.of(plan.with(columns), file.name(), content, dialect)
+                .withTimes(form.order(), form.dateHours()));
+      }
+    });
     if (detectsMarks) {
       detectMarks(metrics, positions);
     }
-    forEachFile(
-        (file, form, content) -> {
-          if (added.contains(file) && positions.tracks(file) && form.hasLines()) {
-            if (new FileScanner(plan, file, content, notes)
-                .startsWithTotal(form, newNumberReader(file))) {
-              dialects.put(file, dialect(file).withLeadingTotal());
-            }
-            positions.setDialect(file, dialect(file));
-          }
-        });
+    forEachFile((file, form, content) -> {
+      if (added.contains(file) && positions.tracks(file) && form.hasLines()) {
+        if (new FileScanner(plan, file, content, notes)
+            .startsWithTotal(form, newNumberReader(file))) {
+          dialects.put(file, dialect(file).withLeadingTotal());
+        }
+        positions.setDialect(file, dialect(file));
+      }
+    });
   }
 
   /** Quotes, total rows and numbers had other rules before parts recorded their dialect. */
@@ -262,29 +259,28 @@ final class CheckedFiles {
             metrics.existed(metric)
                 ? metrics.definition(metric).getScale()
                 : Objects.requireNonNullElse(plan.created().scale(metric), 0);
-    forEachFile(
-        (file, form, content) -> {
-          if ((isGiven && !form.format().isJson() && content.parquet() == null)
-              || positions.skips(file)) {
-            return;
-          }
-          CountedLines counted = positions.resumed(file, form);
-          try (RowSource rows = open(file, form, content)) {
-            // A line that is cut off within 1.250 would show a decimal point.
-            rows.holdBackLastLine(line -> positions.tracks(file) && file.isBeingWritten());
-            DecimalMarkDetector detector =
-                new DecimalMarkDetector(
-                    plan,
-                    file.name(),
-                    newNumberReader(file),
-                    scales,
-                    () -> counted != null && !counted.isNew(rows.span()));
-            readAll(rows, detector, /* whole= */ false, read -> false);
-            if (!isGiven) {
-              marks.put(file, detector.decide(!file.isRegular(), note -> noteOnce(file, note)));
-            }
-          }
-        });
+    forEachFile((file, form, content) -> {
+      if ((isGiven && !form.format().isJson() && content.parquet() == null)
+          || positions.skips(file)) {
+        return;
+      }
+      CountedLines counted = positions.resumed(file, form);
+      try (RowSource rows = open(file, form, content)) {
+        // A line that is cut off within 1.250 would show a decimal point.
+        rows.holdBackLastLine(line -> positions.tracks(file) && file.isBeingWritten());
+        DecimalMarkDetector detector =
+            new DecimalMarkDetector(
+                plan,
+                file.name(),
+                newNumberReader(file),
+                scales,
+                () -> counted != null && !counted.isNew(rows.span()));
+        readAll(rows, detector, /* whole= */ false, read -> false);
+        if (!isGiven) {
+          marks.put(file, detector.decide(!file.isRegular(), note -> noteOnce(file, note)));
+        }
+      }
+    });
   }
 
   /** Reads all ambiguous numbers with one mark. */
@@ -312,16 +308,15 @@ final class CheckedFiles {
     if (!scales.dependOnRows()) {
       return;
     }
-    forEachFile(
-        (file, form, content) -> {
-          long before = scales.fractions();
-          inspect(file, form, content, scales.reading(newNumberReader(file)), () -> false);
-          if (!file.isRegular() && scales.fractions() > before) {
-            throw ConnectorException.invalid(
-                (plan.columns().amounts().isEmpty() ? "--delta" : "--amount")
-                    + " has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
-          }
-        });
+    forEachFile((file, form, content) -> {
+      long before = scales.fractions();
+      inspect(file, form, content, scales.reading(newNumberReader(file)), () -> false);
+      if (!file.isRegular() && scales.fractions() > before) {
+        throw ConnectorException.invalid(
+            (plan.columns().amounts().isEmpty() ? "--delta" : "--amount")
+                + " has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
+      }
+    });
     scales.requireFit(metrics);
   }
 
@@ -350,21 +345,20 @@ final class CheckedFiles {
       return true;
     }
     AtomicBoolean found = new AtomicBoolean();
-    forEachFile(
-        (file, form, content) -> {
-          TimeFormat format = plan.newTimeFormat(form);
-          RowHandler finder =
-              row -> {
-                try {
-                  if (row.time() != null && format.millis(row.time()) < millis) {
-                    found.set(true);
-                  }
-                } catch (DateTimeException invalid) {
-                  // The import rejects the row.
-                }
-              };
-          inspect(file, form, content, finder, found::get);
-        });
+    forEachFile((file, form, content) -> {
+      TimeFormat format = plan.newTimeFormat(form);
+      RowHandler finder =
+          row -> {
+            try {
+              if (row.time() != null && format.millis(row.time()) < millis) {
+                found.set(true);
+              }
+            } catch (DateTimeException invalid) {
+              // The import rejects the row.
+            }
+          };
+      inspect(file, form, content, finder, found::get);
+    });
     return found.get();
   }
 
@@ -375,19 +369,18 @@ final class CheckedFiles {
 
   /** Inspects the checked files in order. */
   void forEachFile(Inspection inspection) {
-    forms.forEach(
-        (file, form) -> {
-          try {
-            Content content = file.content(bytes -> {});
-            try {
-              inspection.accept(file, form, content);
-            } finally {
-              file.endInspection(content);
-            }
-          } catch (IOException e) {
-            throw unreadable(file, 0, e);
-          }
-        });
+    forms.forEach((file, form) -> {
+      try {
+        Content content = file.content(bytes -> {});
+        try {
+          inspection.accept(file, form, content);
+        } finally {
+          file.endInspection(content);
+        }
+      } catch (IOException e) {
+        throw unreadable(file, 0, e);
+      }
+    });
   }
 
   private static RowSource open(InputFile file, FileForm form, Content content) throws IOException {

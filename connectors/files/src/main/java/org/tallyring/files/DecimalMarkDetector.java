@@ -77,9 +77,8 @@ final class DecimalMarkDetector implements RowHandler {
     this.isCounted = isCounted;
     columns = plan.columns().numbers().stream().map(column -> new Evidence()).toList();
     plan.fixedMetrics()
-        .forEach(
-            metric ->
-                plan.columns().numbersOf(metric).forEach(index -> metrics.put(index, metric)));
+        .forEach(metric ->
+            plan.columns().numbersOf(metric).forEach(index -> metrics.put(index, metric)));
   }
 
   @Override

@@ -155,11 +155,10 @@ final class FileSurvey implements RowHandler {
   private void findRepeats(LineSpan span, @Nullable Long time) {
     limits
         .entrySet()
-        .removeIf(
-            each ->
-                span.start() >= each.getValue()
-                    || ((time == null || each.getKey().name().times().excluding(time) == null)
-                        && repeated.add(each.getKey())));
+        .removeIf(each ->
+            span.start() >= each.getValue()
+                || ((time == null || each.getKey().name().times().excluding(time) == null)
+                    && repeated.add(each.getKey())));
   }
 
   private static long hash(RawRow row) {

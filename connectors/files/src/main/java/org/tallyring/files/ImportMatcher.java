@@ -72,14 +72,13 @@ final class ImportMatcher {
     Hasher files = Hashing.sha256().newHasher().putLong(plan.fingerprint());
     replay
         .files()
-        .forEachFile(
-            (file, form, content) -> {
-              if (positions.tracks(file)) {
-                FileStart start = FileStart.of(plan, file, form, content);
-                files.putString(start.headName(), UTF_8).putLong(file.size());
-                inputs.add(new Input(file, form, start, inputs.size()));
-              }
-            });
+        .forEachFile((file, form, content) -> {
+          if (positions.tracks(file)) {
+            FileStart start = FileStart.of(plan, file, form, content);
+            files.putString(start.headName(), UTF_8).putLong(file.size());
+            inputs.add(new Input(file, form, start, inputs.size()));
+          }
+        });
     command = Integer.toUnsignedLong(files.hash().asInt());
     long latest = 0;
     for (FileImport each : history.all()) {
@@ -132,10 +131,8 @@ final class ImportMatcher {
   private Stream<FileImport> candidates(byte[] head, int index) {
     return history.startingLike(head).stream()
         .filter(each -> each.source().equals(history.source()))
-        .filter(
-            each ->
-                copy == 0
-                    || (each.name().copy() == copy && each.name().command() == command + index))
+        .filter(each ->
+            copy == 0 || (each.name().copy() == copy && each.name().command() == command + index))
         .sorted(
             comparingLong((FileImport each) -> each.name().copy())
                 .thenComparingLong(FileImport::counted)

@@ -53,12 +53,10 @@ final class JsonNames {
         throw ConnectorException.invalid("--key", key.text(), "one of " + ColumnRef.list(names));
       }
     }
-    return columns.spelled(
-        column ->
-            column.isNamedIn(names)
-                ? new ColumnRef(
-                    column.option(), names.get(column.positionIn(names)), column.fallback())
-                : column);
+    return columns.spelled(column ->
+        column.isNamedIn(names)
+            ? new ColumnRef(column.option(), names.get(column.positionIn(names)), column.fallback())
+            : column);
   }
 
   /** Collects names up to the first error, because the head of a file may end anywhere. */

@@ -24,42 +24,39 @@ final class LabelSpellings {
   private final Map<String, Set<String>> values = new TreeMap<>();
 
   void add(Map<String, String> labels) {
-    labels.forEach(
-        (label, value) -> {
-          Set<String> seen = values.computeIfAbsent(label, absent -> new HashSet<>());
-          if (seen.size() < MAX_VALUES) {
-            seen.add(value);
-          }
-        });
+    labels.forEach((label, value) -> {
+      Set<String> seen = values.computeIfAbsent(label, absent -> new HashSet<>());
+      if (seen.size() < MAX_VALUES) {
+        seen.add(value);
+      }
+    });
   }
 
   void report(Consumer<String> notes) {
-    values.forEach(
-        (label, seen) -> {
-          List<String> variants =
-              seen.stream()
-                  .sorted()
-                  .collect(
-                      Collectors.groupingBy(
-                          value ->
-                              CharMatcher.is('.').trimTrailingFrom(value).toLowerCase(Locale.ROOT),
-                          TreeMap::new,
-                          Collectors.toList()))
-                  .values()
-                  .stream()
-                  .filter(group -> group.size() > 1)
-                  .map(group -> String.join(" / ", group))
-                  .toList();
-          if (!variants.isEmpty()) {
-            notes.accept(
-                "label "
-                    + label
-                    + " has values that differ only in case or a trailing dot, and count separately: "
-                    + String.join(", ", variants.subList(0, Math.min(MAX_SHOWN, variants.size())))
-                    + (variants.size() > MAX_SHOWN
-                        ? " and " + (variants.size() - MAX_SHOWN) + " more"
-                        : ""));
-          }
-        });
+    values.forEach((label, seen) -> {
+      List<String> variants =
+          seen.stream()
+              .sorted()
+              .collect(
+                  Collectors.groupingBy(
+                      value -> CharMatcher.is('.').trimTrailingFrom(value).toLowerCase(Locale.ROOT),
+                      TreeMap::new,
+                      Collectors.toList()))
+              .values()
+              .stream()
+              .filter(group -> group.size() > 1)
+              .map(group -> String.join(" / ", group))
+              .toList();
+      if (!variants.isEmpty()) {
+        notes.accept(
+            "label "
+                + label
+                + " has values that differ only in case or a trailing dot, and count separately: "
+                + String.join(", ", variants.subList(0, Math.min(MAX_SHOWN, variants.size())))
+                + (variants.size() > MAX_SHOWN
+                    ? " and " + (variants.size() - MAX_SHOWN) + " more"
+                    : ""));
+      }
+    });
   }
 }

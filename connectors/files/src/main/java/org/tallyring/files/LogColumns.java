@@ -93,10 +93,8 @@ record LogColumns(
   /** Whether a key column, the metric or a label separates hosts. */
   boolean separatesHosts() {
     return Streams.concat(keys.stream(), Stream.ofNullable(metric), labels.values().stream())
-        .anyMatch(
-            field ->
-                field.common() == LogField.HOST
-                    || FieldsForm.meaning(field.name()) == LogField.HOST);
+        .anyMatch(field ->
+            field.common() == LogField.HOST || FieldsForm.meaning(field.name()) == LogField.HOST);
   }
 
   private static @Nullable Field optional(

@@ -69,17 +69,14 @@ final class NewScales implements RowHandler {
    * @throws ConnectorException if one cannot
    */
   void requireFit(Metrics metrics) {
-    digits.forEach(
-        (metric, seen) -> {
-          long tooPrecise = seen.above(Decimals.MAX_SCALE);
-          if (tooPrecise > 0
-              && plan.created().round().getNumber() == 0
-              && !metrics.existed(metric)) {
-            throw ConnectorException.invalid(
-                "new metric %s cannot take %d of %d amounts, which have more than %d decimals. Add --round half-even to round them, or --scale to reject them. Nothing was counted"
-                    .formatted(metric, tooPrecise, seen.above(-1), Decimals.MAX_SCALE));
-          }
-        });
+    digits.forEach((metric, seen) -> {
+      long tooPrecise = seen.above(Decimals.MAX_SCALE);
+      if (tooPrecise > 0 && plan.created().round().getNumber() == 0 && !metrics.existed(metric)) {
+        throw ConnectorException.invalid(
+            "new metric %s cannot take %d of %d amounts, which have more than %d decimals. Add --round half-even to round them, or --scale to reject them. Nothing was counted"
+                .formatted(metric, tooPrecise, seen.above(-1), Decimals.MAX_SCALE));
+      }
+    });
   }
 
   /** Whether the rows have to be inspected. */

@@ -70,12 +70,11 @@ final class OptionEffects {
         "--format", plan.format() != null && plan.format() != format && format.hasTypedCells());
     ignored.put(
         "--time", plan.columns().time() != null && plan.timeFormat() == null && format.isLog());
-    ignored.forEach(
-        (option, isIgnored) -> {
-          if (isIgnored) {
-            notes.accept(option + " has no effect on a file of format " + format.optionText());
-          }
-        });
+    ignored.forEach((option, isIgnored) -> {
+      if (isIgnored) {
+        notes.accept(option + " has no effect on a file of format " + format.optionText());
+      }
+    });
   }
 
   /** Returns the observer of the times in one file. */
@@ -151,25 +150,23 @@ final class OptionEffects {
 
   /** Reports the effects after the last file. */
   void report() {
-    skipped.forEach(
-        (option, count) -> {
-          if (count > 0) {
-            notes.accept(option + " skipped " + rows(count));
-          } else if (anyRow) {
-            notes.accept(option + " has no effect: it skipped no row");
-          }
-        });
-    unfilled.forEach(
-        (column, count) ->
-            notes.accept(
-                column.option()
-                    + ": column "
-                    + column.text()
-                    + " is empty in "
-                    + rows(count)
-                    + "; if the value above applies, add --fill-down '"
-                    + column.text()
-                    + "'"));
+    skipped.forEach((option, count) -> {
+      if (count > 0) {
+        notes.accept(option + " skipped " + rows(count));
+      } else if (anyRow) {
+        notes.accept(option + " has no effect: it skipped no row");
+      }
+    });
+    unfilled.forEach((column, count) ->
+        notes.accept(
+            column.option()
+                + ": column "
+                + column.text()
+                + " is empty in "
+                + rows(count)
+                + "; if the value above applies, add --fill-down '"
+                + column.text()
+                + "'"));
     if (anyRow && plan.columns().rows().dropQuery() && !droppedQuery) {
       notes.accept("--drop-query has no effect: no key has a query string");
     }

@@ -53,11 +53,10 @@ final class ParquetRows implements RowSource {
         .matcher(path)
         .results()
         .filter(directory -> !names.contains(directory.group(1)))
-        .forEach(
-            directory -> {
-              names.add(directory.group(1));
-              cells.add(List.of(partitionValue(directory.group(2))));
-            });
+        .forEach(directory -> {
+          names.add(directory.group(1));
+          cells.add(List.of(partitionValue(directory.group(2))));
+        });
     table = new TableRows(columns, names);
     for (ColumnRef column : columns.given()) {
       int position = column.positionIn(names);

@@ -139,9 +139,8 @@ record Positions(
 
   private Map<String, String> labelValues(Fields fields) {
     Map<String, String> values = new TreeMap<>();
-    labels.forEach(
-        (label, position) ->
-            values.put(label, text(fields, position, columns.labels().get(label))));
+    labels.forEach((label, position) ->
+        values.put(label, text(fields, position, columns.labels().get(label))));
     return values;
   }
 

@@ -122,11 +122,10 @@ public final class ReplayUndo implements AutoCloseable {
   /** Undoes the checked rows, and returns how many of them still counted. */
   public long takeBack(Function<ReplayPlan, Replay> replays) {
     Match checked = Objects.requireNonNull(match);
-    return withCliErrors(
-        () -> {
-          read(replays, checked.reading, checked.undo::takeBack);
-          return checked.undo.finish();
-        });
+    return withCliErrors(() -> {
+      read(replays, checked.reading, checked.undo::takeBack);
+      return checked.undo.finish();
+    });
   }
 
   /** Returns the number of rejected rows. */

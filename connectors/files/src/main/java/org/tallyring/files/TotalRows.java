@@ -221,10 +221,9 @@ final class TotalRows implements RowHandler {
       // A key that recurs is data, and the values of a gauge must stay in order.
       if (!leading.isEmpty()
           && leading.stream()
-              .anyMatch(
-                  held ->
-                      held.row.keyParts().equals(row.keyParts())
-                          && TotalName.of(held.cell) == TotalName.WORD)) {
+              .anyMatch(held ->
+                  held.row.keyParts().equals(row.keyParts())
+                      && TotalName.of(held.cell) == TotalName.WORD)) {
         release(leading, /* areTotals= */ false);
       }
     }
@@ -261,10 +260,8 @@ final class TotalRows implements RowHandler {
         !leading.isEmpty()
             && !selected.isEmpty()
             && leadingAmounts.stream()
-                .anyMatch(
-                    each ->
-                        all.match(each.name, each.amounts)
-                            || selected.match(each.name, each.amounts));
+                .anyMatch(each ->
+                    all.match(each.name, each.amounts) || selected.match(each.name, each.amounts));
     release(leading, startsWithTotal);
     // A source cannot take back a counted row if the file grows, and a total then confirms it.
     release(run, /* areTotals= */ keepsOrder);

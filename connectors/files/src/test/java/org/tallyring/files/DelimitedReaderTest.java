@@ -172,12 +172,11 @@ final class DelimitedReaderTest {
         .hasMessage("--key: 3 (expected: 1-2, or a column's name)");
     assertThatThrownBy(() -> ReadRows.of(csv(columns("a", null, null, null)), "a,a\n"))
         .hasMessage("--key: a (expected: a column number, because two columns have this name)");
-    assertThatThrownBy(
-            () ->
-                ReadRows.of(
-                    new DelimitedReader(
-                        columns("key", null, null, null), ',', true, false, Dialect.DEFAULT),
-                    "k\n"))
+    assertThatThrownBy(() ->
+            ReadRows.of(
+                new DelimitedReader(
+                    columns("key", null, null, null), ',', true, false, Dialect.DEFAULT),
+                "k\n"))
         .hasMessageContaining("a column number starting at 1");
   }
 

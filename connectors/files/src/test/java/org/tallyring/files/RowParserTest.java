@@ -63,15 +63,14 @@ final class RowParserTest {
 
     assertThat(rows)
         .singleElement()
-        .satisfies(
-            row -> {
-              assertThat(row.where()).isEqualTo("f.csv:7");
-              assertThat(new String(row.key(), StandardCharsets.UTF_8)).isEqualTo("größe");
-              assertThat(new String(row.user(), StandardCharsets.UTF_8)).isEqualTo("ann");
-              assertThat(row.amounts().get(0).metric()).isEqualTo("views");
-              assertThat(row.delta()).isEqualTo(-3);
-              assertThat(row.timeMillis()).isEqualTo(1_000);
-            });
+        .satisfies(row -> {
+          assertThat(row.where()).isEqualTo("f.csv:7");
+          assertThat(new String(row.key(), StandardCharsets.UTF_8)).isEqualTo("größe");
+          assertThat(new String(row.user(), StandardCharsets.UTF_8)).isEqualTo("ann");
+          assertThat(row.amounts().get(0).metric()).isEqualTo("views");
+          assertThat(row.delta()).isEqualTo(-3);
+          assertThat(row.timeMillis()).isEqualTo(1_000);
+        });
   }
 
   @Test
@@ -80,13 +79,12 @@ final class RowParserTest {
 
     assertThat(rows)
         .singleElement()
-        .satisfies(
-            row -> {
-              assertThat(row.amounts().get(0).metric()).isEqualTo("clicks");
-              assertThat(row.delta()).isEqualTo(1);
-              assertThat(row.timeMillis()).isNull();
-              assertThat(row.user()).isEmpty();
-            });
+        .satisfies(row -> {
+          assertThat(row.amounts().get(0).metric()).isEqualTo("clicks");
+          assertThat(row.delta()).isEqualTo(1);
+          assertThat(row.timeMillis()).isNull();
+          assertThat(row.user()).isEmpty();
+        });
   }
 
   @Test

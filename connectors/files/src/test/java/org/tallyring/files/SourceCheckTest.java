@@ -632,20 +632,18 @@ final class SourceCheckTest {
         source,
         request ->
             ranges.entrySet().stream()
-                .map(
-                    each -> {
-                      Slot slot = each.getKey();
-                      return SourcePosition.newBuilder()
-                          .setOtherSource(
-                              slot.source.equals(request.getSource()) ? "" : slot.source)
-                          .setPart(slot.part)
-                          .setPosition(each.getValue())
-                          .addByMetric(
-                              MetricPosition.newBuilder()
-                                  .setMetric(slot.metric)
-                                  .setPosition(each.getValue()))
-                          .build();
-                    })
+                .map(each -> {
+                  Slot slot = each.getKey();
+                  return SourcePosition.newBuilder()
+                      .setOtherSource(slot.source.equals(request.getSource()) ? "" : slot.source)
+                      .setPart(slot.part)
+                      .setPosition(each.getValue())
+                      .addByMetric(
+                          MetricPosition.newBuilder()
+                              .setMetric(slot.metric)
+                              .setPosition(each.getValue()))
+                      .build();
+                })
                 .toList());
   }
 

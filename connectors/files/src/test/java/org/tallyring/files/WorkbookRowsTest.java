@@ -36,8 +36,9 @@ final class WorkbookRowsTest {
       Path part = parts.getPath("xl", "worksheets", "sheet1.xml");
       String formulas =
           """
-       <row r="4"><c r="A4"><f>A1</f><v>1.125</v></c></row>
-       <row r="5"><c r="A5" t="str"><f>C1</f><v>2.000</v></c></row>""";
+          <row r="4"><c r="A4"><f>A1</f><v>1.125</v></c></row>
+          <row r="5"><c r="A5" t="str"><f>C1</f><v>2.000</v></c></row>\
+          """;
       Files.writeString(
           part, Files.readString(part).replace("</sheetData>", formulas + "</sheetData>"));
     }

@@ -134,10 +134,9 @@ public final class AvroRecords {
     Schema expected =
         registry
             .latest(subject)
-            .filter(
-                latest ->
-                    SchemaCompatibility.checkReaderWriterCompatibility(latest, writer).getType()
-                        == SchemaCompatibility.SchemaCompatibilityType.COMPATIBLE)
+            .filter(latest ->
+                SchemaCompatibility.checkReaderWriterCompatibility(latest, writer).getType()
+                    == SchemaCompatibility.SchemaCompatibilityType.COMPATIBLE)
             .orElse(writer);
     return new SchemaReader(
         new GenericDatumReader<>(writer, writer, data),

@@ -51,16 +51,14 @@ final class GroupStart {
             .collect(Collectors.toSet());
     Map<TopicPartition, OffsetAndMetadata> own = consumer.committed(partitions);
     offsets(consumer, partitions, settings.start())
-        .forEach(
-            (partition, offset) -> {
-              OffsetAndMetadata commit = inherited.get(partition);
-              initial.put(
-                  partition,
-                  commit == null ? Checkpoint.startingAt(offset, topicId) : read(commit));
-              OffsetAndMetadata resumed = own.get(partition) == null ? commit : own.get(partition);
-              resumes |= resumed != null;
-              overridden |= resumed != null && read(resumed).next() != offset;
-            });
+        .forEach((partition, offset) -> {
+          OffsetAndMetadata commit = inherited.get(partition);
+          initial.put(
+              partition, commit == null ? Checkpoint.startingAt(offset, topicId) : read(commit));
+          OffsetAndMetadata resumed = own.get(partition) == null ? commit : own.get(partition);
+          resumes |= resumed != null;
+          overridden |= resumed != null && read(resumed).next() != offset;
+        });
   }
 
   /** Whether a committed offset overrides the configured start with a different one. */
@@ -86,12 +84,11 @@ final class GroupStart {
       partitions.forEach(partition -> times.put(partition, time.toEpochMilli()));
       consumer
           .offsetsForTimes(times)
-          .forEach(
-              (partition, found) -> {
-                if (found != null) {
-                  offsets.put(partition, found.offset());
-                }
-              });
+          .forEach((partition, found) -> {
+            if (found != null) {
+              offsets.put(partition, found.offset());
+            }
+          });
     }
     return offsets;
   }

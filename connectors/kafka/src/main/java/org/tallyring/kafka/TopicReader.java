@@ -295,15 +295,14 @@ public final class TopicReader implements AutoCloseable {
       mustCheckPositions = true;
       start
           .of(consumer, added)
-          .forEach(
-              (partition, checkpoint) -> {
-                PartitionCursor previous = revoked.remove(partition);
-                cursors.put(
-                    partition,
-                    previous == null
-                        ? new PartitionCursor(partition.partition(), checkpoint)
-                        : previous.resume(checkpoint));
-              });
+          .forEach((partition, checkpoint) -> {
+            PartitionCursor previous = revoked.remove(partition);
+            cursors.put(
+                partition,
+                previous == null
+                    ? new PartitionCursor(partition.partition(), checkpoint)
+                    : previous.resume(checkpoint));
+          });
     }
     return !added.isEmpty();
   }
@@ -423,30 +422,29 @@ public final class TopicReader implements AutoCloseable {
           outOfRange instanceof LogTruncationException truncated
               ? truncated.divergentOffsets()
               : Map.of();
-      cursors.forEach(
-          (partition, cursor) -> {
-            long next = cursor.position().next();
-            long first = firsts.getOrDefault(partition, next);
-            OffsetAndMetadata diverged = divergent.get(partition);
-            long end = diverged == null ? ends.getOrDefault(partition, next) : diverged.offset();
-            if (next < first) {
-              long unread = cursor.skipTo(first);
-              lost.add(unread);
-              logger.warn(
-                  unread > 0
-                      ? "{}: {} records were deleted before they were read. Raise the topic's retention, or add readers"
-                      : "{}: {} deleted records cannot be read again. They are missing if the restored snapshot is older",
-                  partition,
-                  unread > 0 ? unread : first - next);
-            } else if (next > end) {
-              logger.warn(
-                  "{}: the log was truncated from offset {} to {}. The removed records stay counted",
-                  partition,
-                  next,
-                  end);
-              cursor.truncateTo(end);
-            }
-          });
+      cursors.forEach((partition, cursor) -> {
+        long next = cursor.position().next();
+        long first = firsts.getOrDefault(partition, next);
+        OffsetAndMetadata diverged = divergent.get(partition);
+        long end = diverged == null ? ends.getOrDefault(partition, next) : diverged.offset();
+        if (next < first) {
+          long unread = cursor.skipTo(first);
+          lost.add(unread);
+          logger.warn(
+              unread > 0
+                  ? "{}: {} records were deleted before they were read. Raise the topic's retention, or add readers"
+                  : "{}: {} deleted records cannot be read again. They are missing if the restored snapshot is older",
+              partition,
+              unread > 0 ? unread : first - next);
+        } else if (next > end) {
+          logger.warn(
+              "{}: the log was truncated from offset {} to {}. The removed records stay counted",
+              partition,
+              next,
+              end);
+          cursor.truncateTo(end);
+        }
+      });
     }
     seekAll();
   }
@@ -470,12 +468,11 @@ public final class TopicReader implements AutoCloseable {
   private void updateProgress() {
     progress =
         cursors.entrySet().stream()
-            .map(
-                entry ->
-                    new PartitionProgress(
-                        entry.getKey().partition(),
-                        entry.getValue().position().next(),
-                        consumer.currentLag(entry.getKey()).orElse(-1)))
+            .map(entry ->
+                new PartitionProgress(
+                    entry.getKey().partition(),
+                    entry.getValue().position().next(),
+                    consumer.currentLag(entry.getKey()).orElse(-1)))
             .sorted(Comparator.comparingInt(PartitionProgress::partition))
             .toList();
   }
@@ -490,13 +487,12 @@ public final class TopicReader implements AutoCloseable {
       seekAll();
     }
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-    cursors.forEach(
-        (partition, cursor) -> {
-          Checkpoint checkpoint = cursor.settle();
-          if (checkpoint != null) {
-            commits.put(partition, checkpoint.toCommit());
-          }
-        });
+    cursors.forEach((partition, cursor) -> {
+      Checkpoint checkpoint = cursor.settle();
+      if (checkpoint != null) {
+        commits.put(partition, checkpoint.toCommit());
+      }
+    });
     if (commits.isEmpty()) {
       return;
     }

@@ -42,12 +42,11 @@ final class CheckpointTest {
     for (long first : new long[] {0, 70}) {
       Checkpoint checkpoint = new Checkpoint(100, Optional.of(3), first, 5, "id");
       Map.of(100, 100, 99, 99, 98, 97, 90, 85, 2, 1, 0, 0)
-          .forEach(
-              (reported, bound) -> {
-                OffsetAndMetadata commit = checkpoint.withReported(reported).toCommit();
+          .forEach((reported, bound) -> {
+            OffsetAndMetadata commit = checkpoint.withReported(reported).toCommit();
 
-                assertThat(Checkpoint.of(commit, true)).isEqualTo(checkpoint.withReported(bound));
-              });
+            assertThat(Checkpoint.of(commit, true)).isEqualTo(checkpoint.withReported(bound));
+          });
     }
   }
 

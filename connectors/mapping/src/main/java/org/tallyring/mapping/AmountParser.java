@@ -196,14 +196,13 @@ public final class AmountParser {
 
   /** Reports how much rounding has changed the sum of each metric. */
   public void reportRounding(Consumer<String> notes) {
-    rounding.forEach(
-        (metric, difference) ->
-            notes.accept(
-                "rounding changed the amounts of "
-                    + metric
-                    + " by "
-                    + (difference.signum() > 0 ? "+" : "")
-                    + difference.round(MathContext.DECIMAL64).stripTrailingZeros().toPlainString()
-                    + " in total"));
+    rounding.forEach((metric, difference) ->
+        notes.accept(
+            "rounding changed the amounts of "
+                + metric
+                + " by "
+                + (difference.signum() > 0 ? "+" : "")
+                + difference.round(MathContext.DECIMAL64).stripTrailingZeros().toPlainString()
+                + " in total"));
   }
 }

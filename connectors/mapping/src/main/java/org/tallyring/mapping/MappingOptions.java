@@ -74,10 +74,8 @@ public final class MappingOptions {
     }
     List<RowCondition> where =
         all("where").stream()
-            .map(
-                text ->
-                    RowCondition.parse(spelling.apply("where"), text)
-                        .withDefaultMark(decimalMark()))
+            .map(text ->
+                RowCondition.parse(spelling.apply("where"), text).withDefaultMark(decimalMark()))
             .toList();
     InputColumns columns =
         new InputColumns(
@@ -144,22 +142,21 @@ public final class MappingOptions {
           option, value, "COLUMN=VALUE, with one of the mapped columns " + ColumnRef.list(names));
     }
     String name = names.get(target.positionIn(names));
-    return columns.spelled(
-        column -> {
-          if (!column.text().equals(name)) {
-            return column;
-          }
-          if (column.fallback() != null || column.equals(columns.eventId())) {
-            throw new MappingException(
-                option, value, "one default per column, and none for the event id");
-          }
-          return new ColumnRef(
-              column.option(),
-              name,
-              columns.numbers().contains(column)
-                  ? defaultNumber(target, parts[1], columns.decimalMark())
-                  : parts[1]);
-        });
+    return columns.spelled(column -> {
+      if (!column.text().equals(name)) {
+        return column;
+      }
+      if (column.fallback() != null || column.equals(columns.eventId())) {
+        throw new MappingException(
+            option, value, "one default per column, and none for the event id");
+      }
+      return new ColumnRef(
+          column.option(),
+          name,
+          columns.numbers().contains(column)
+              ? defaultNumber(target, parts[1], columns.decimalMark())
+              : parts[1]);
+    });
   }
 
   /** A default neither follows nor determines the decimal mark of a file. */

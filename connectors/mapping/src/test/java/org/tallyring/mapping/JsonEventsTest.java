@@ -121,11 +121,10 @@ final class JsonEventsTest {
         Map.of("key", List.of("after.sku"), "amount", List.of("units=after.n"));
     assertThat(map(options, "{'op':'c','source':{},'before':null,'after':{'sku':'a','n':2}}"))
         .containsExactly("a units=2 {}");
-    assertThatThrownBy(
-            () ->
-                map(
-                    options,
-                    "{'op':'u','source':{},'before':{'sku':'a','n':2},'after':{'sku':'a','n':1}}"))
+    assertThatThrownBy(() ->
+            map(
+                options,
+                "{'op':'u','source':{},'before':{'sku':'a','n':2},'after':{'sku':'a','n':1}}"))
         .isInstanceOf(MappingException.class)
         .hasMessageContaining("debezium");
   }
@@ -153,11 +152,10 @@ final class JsonEventsTest {
             options("key=o.items.sku", "amount=revenue=total", "amount=units=o.items.n"),
             options("key=who", "delta=total", "label=sku=o.items.sku"),
             options("key=who", "amount=revenue=o.total", "amount=units=o.items.n"))) {
-      assertThatThrownBy(
-              () ->
-                  map(
-                      options,
-                      "{'who':'a','total':7,'o':[{'total':7,'items':[{'sku':'x','n':1},{'sku':'y','n':2}]}]}"))
+      assertThatThrownBy(() ->
+              map(
+                  options,
+                  "{'who':'a','total':7,'o':[{'total':7,'items':[{'sku':'x','n':1},{'sku':'y','n':2}]}]}"))
           .isInstanceOf(MappingException.class)
           .hasMessageContaining("total is outside the list");
     }

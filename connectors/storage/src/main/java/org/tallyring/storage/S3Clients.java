@@ -39,14 +39,13 @@ final class S3Clients {
                     // The JDK drops the reason of an error response to Expect: 100-continue.
                     .expectContinueEnabled(false)
                     .build())
-            .overrideConfiguration(
-                settings ->
-                    settings.retryStrategy(
-                        AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                            .maxAttempts(ATTEMPTS)
-                            .retryOnException(S3Clients::isConflict)
-                            .circuitBreakerEnabled(false)
-                            .build()));
+            .overrideConfiguration(settings ->
+                settings.retryStrategy(
+                    AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                        .maxAttempts(ATTEMPTS)
+                        .retryOnException(S3Clients::isConflict)
+                        .circuitBreakerEnabled(false)
+                        .build()));
     if (endpoint != null) {
       // Other servers mostly ignore the region, so do not query the EC2 metadata service for it.
       builder

@@ -192,9 +192,8 @@ public final class S3Store implements ObjectStore {
   @Override
   public Path localCopy(String name) throws IOException {
     Path copy = temporary().resolve("copy");
-    run(
-        () ->
-            download(name, null, in -> Files.copy(in, copy, StandardCopyOption.REPLACE_EXISTING)));
+    run(() ->
+        download(name, null, in -> Files.copy(in, copy, StandardCopyOption.REPLACE_EXISTING)));
     return copy;
   }
 
@@ -269,13 +268,12 @@ public final class S3Store implements ObjectStore {
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
       }
       requireLock();
-      client.completeMultipartUpload(
-          request ->
-              request
-                  .bucket(bucket)
-                  .key(key)
-                  .uploadId(id)
-                  .multipartUpload(upload -> upload.parts(parts)));
+      client.completeMultipartUpload(request ->
+          request
+              .bucket(bucket)
+              .key(key)
+              .uploadId(id)
+              .multipartUpload(upload -> upload.parts(parts)));
     } catch (IOException | SdkException e) {
       try {
         client.abortMultipartUpload(request -> request.bucket(bucket).key(key).uploadId(id));
@@ -288,34 +286,31 @@ public final class S3Store implements ObjectStore {
 
   @Override
   public void write(String name, byte[] content) throws IOException {
-    change(
-        () ->
-            client.putObject(
-                request ->
-                    request.bucket(location.bucket()).key(key(name)).contentMD5(md5(content)),
-                RequestBody.fromBytes(content)));
+    change(() ->
+        client.putObject(
+            request -> request.bucket(location.bucket()).key(key(name)).contentMD5(md5(content)),
+            RequestBody.fromBytes(content)));
   }
 
   @Override
   public void create(String name, byte[] content) throws IOException {
-    change(
-        () -> {
-          try {
-            client.putObject(
-                request ->
-                    request
-                        .bucket(location.bucket())
-                        .key(key(name))
-                        .ifNoneMatch("*")
-                        .contentMD5(md5(content)),
-                RequestBody.fromBytes(content));
-          } catch (S3Exception e) {
-            // An attempt whose response was lost, or was an error, may have stored the object.
-            if (e.statusCode() != 412 || !Arrays.equals(get(name, null), content)) {
-              throw e;
-            }
-          }
-        });
+    change(() -> {
+      try {
+        client.putObject(
+            request ->
+                request
+                    .bucket(location.bucket())
+                    .key(key(name))
+                    .ifNoneMatch("*")
+                    .contentMD5(md5(content)),
+            RequestBody.fromBytes(content));
+      } catch (S3Exception e) {
+        // An attempt whose response was lost, or was an error, may have stored the object.
+        if (e.statusCode() != 412 || !Arrays.equals(get(name, null), content)) {
+          throw e;
+        }
+      }
+    });
   }
 
   private static String md5(byte[] content) {

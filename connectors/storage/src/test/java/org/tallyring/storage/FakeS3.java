@@ -90,14 +90,13 @@ final class FakeS3 implements AutoCloseable {
   private String list(String prefix) {
     return objects.keySet().stream()
         .filter(key -> key.startsWith(prefix))
-        .map(
-            key ->
-                "<Contents><Key>%s</Key><Size>1</Size><LastModified>2020-01-01T00:00:00Z</LastModified><StorageClass>%s</StorageClass></Contents>"
-                    .formatted(
-                        key,
-                        classes
-                            .getOrDefault(key, "STANDARD")
-                            .replace("ARCHIVE_ACCESS", "INTELLIGENT_TIERING")))
+        .map(key ->
+            "<Contents><Key>%s</Key><Size>1</Size><LastModified>2020-01-01T00:00:00Z</LastModified><StorageClass>%s</StorageClass></Contents>"
+                .formatted(
+                    key,
+                    classes
+                        .getOrDefault(key, "STANDARD")
+                        .replace("ARCHIVE_ACCESS", "INTELLIGENT_TIERING")))
         .collect(Collectors.joining("", "<ListBucketResult>", "</ListBucketResult>"));
   }
 

@@ -143,20 +143,18 @@ final class S3HttpClientTest {
         closer.register(
             new ServerSocket(0, 50, InetAddress.getByAddress(new byte[] {127, 0, 0, 1})));
     var unused =
-        threads.submit(
-            () -> {
-              while (true) {
-                Socket socket = listener.accept();
-                var unusedResult =
-                    threads.submit(
-                        () -> {
-                          try (socket) {
-                            serve(name, scheme.equals("https") ? withTls(socket) : socket);
-                          }
-                          return null;
-                        });
-              }
-            });
+        threads.submit(() -> {
+          while (true) {
+            Socket socket = listener.accept();
+            var unusedResult =
+                threads.submit(() -> {
+                  try (socket) {
+                    serve(name, scheme.equals("https") ? withTls(socket) : socket);
+                  }
+                  return null;
+                });
+          }
+        });
     return "127.0.0.1:" + listener.getLocalPort();
   }
 

@@ -111,12 +111,11 @@ final class S3LeaseTest {
       return ListObjectsV2Response.builder()
           .contents(
               modified.entrySet().stream()
-                  .map(
-                      object ->
-                          S3Object.builder()
-                              .key(object.getKey())
-                              .lastModified(object.getValue())
-                              .build())
+                  .map(object ->
+                      S3Object.builder()
+                          .key(object.getKey())
+                          .lastModified(object.getValue())
+                          .build())
                   .toList())
           .build();
     }

@@ -131,12 +131,11 @@ final class S3StoreTest {
       assertThat(s3.lastAuthorization).contains("Credential=first/");
 
       await()
-          .untilAsserted(
-              () -> {
-                writeProfile("second");
-                store.list("");
-                assertThat(s3.lastAuthorization).contains("Credential=second/");
-              });
+          .untilAsserted(() -> {
+            writeProfile("second");
+            store.list("");
+            assertThat(s3.lastAuthorization).contains("Credential=second/");
+          });
     }
   }
 

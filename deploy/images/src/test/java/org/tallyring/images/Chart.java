@@ -191,10 +191,8 @@ final class Chart {
   private static String expanded(String value, Map<String, String> earlier) {
     return VARIABLE
         .matcher(value)
-        .replaceAll(
-            variable ->
-                Matcher.quoteReplacement(
-                    earlier.getOrDefault(variable.group(1), variable.group())));
+        .replaceAll(variable ->
+            Matcher.quoteReplacement(earlier.getOrDefault(variable.group(1), variable.group())));
   }
 
   private static long bytes(String quantity) {

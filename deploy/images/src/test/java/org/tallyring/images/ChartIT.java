@@ -123,12 +123,11 @@ final class ChartIT {
     assertThat(chart.pods())
         .extracting(pod -> pod.at("/metadata/annotations"))
         .hasSize(ROLES.size())
-        .allSatisfy(
-            annotations -> {
-              assertThat(annotations.path("team").asText()).isEqualTo("shop");
-              assertThat(annotations.path("prometheus.io/scrape").asText()).isEqualTo("never");
-              assertThat(annotations.path("prometheus.io/port").isTextual()).isTrue();
-            });
+        .allSatisfy(annotations -> {
+          assertThat(annotations.path("team").asText()).isEqualTo("shop");
+          assertThat(annotations.path("prometheus.io/scrape").asText()).isEqualTo("never");
+          assertThat(annotations.path("prometheus.io/port").isTextual()).isTrue();
+        });
     JsonNode service = chart.object("Service", "aggregator");
     assertThat(service.at("/spec/type").asText()).isEqualTo("LoadBalancer");
     assertThat(service.at("/metadata/annotations/pool").asText()).isEqualTo("internal");

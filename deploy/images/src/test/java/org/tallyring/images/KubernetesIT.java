@@ -69,10 +69,9 @@ final class KubernetesIT {
     await()
         .pollInterval(Duration.ofSeconds(1))
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(succeed("kubectl get pods --output name --selector " + labels).lines())
-                    .hasSize(count));
+        .untilAsserted(() ->
+            assertThat(succeed("kubectl get pods --output name --selector " + labels).lines())
+                .hasSize(count));
   }
 
   @Test

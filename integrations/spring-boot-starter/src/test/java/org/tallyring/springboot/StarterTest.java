@@ -79,13 +79,12 @@ final class StarterTest {
     List<TallyringClient> used = new ArrayList<>();
     application
         .withPropertyValues("tallyring.deadline=150ms", "tallyring.namespace=shop")
-        .run(
-            context -> {
-              TallyringClient client = context.getBean(TallyringClient.class);
-              assertThatThrownBy(() -> client.recordAsync(Increment.of("clicks", "a")).join())
-                  .hasMessageContaining("within PT0.15S");
-              used.add(client);
-            });
+        .run(context -> {
+          TallyringClient client = context.getBean(TallyringClient.class);
+          assertThatThrownBy(() -> client.recordAsync(Increment.of("clicks", "a")).join())
+              .hasMessageContaining("within PT0.15S");
+          used.add(client);
+        });
 
     assertThatThrownBy(() -> used.get(0).record("clicks", "a"))
         .isInstanceOf(IllegalStateException.class)
@@ -120,11 +119,10 @@ final class StarterTest {
   void rejectsAnInvalidPropertyAtStartup(String property, String message) {
     application
         .withPropertyValues("tallyring." + property)
-        .run(
-            context -> {
-              FailureAnalysis told = ourAnalyzer().analyze(context.getStartupFailure());
-              assertThat(Objects.requireNonNull(told).getDescription()).isEqualTo(message);
-            });
+        .run(context -> {
+          FailureAnalysis told = ourAnalyzer().analyze(context.getStartupFailure());
+          assertThat(Objects.requireNonNull(told).getDescription()).isEqualTo(message);
+        });
   }
 
   /** The starter's failure analyzer, discovered as Spring Boot would discover it. */
@@ -140,18 +138,16 @@ final class StarterTest {
 
   @Test
   void healthIsDownWithAReasonIfNoServerResponds() {
-    application.run(
-        context -> {
-          Health health =
-              context.getBean("tallyringHealthIndicator", HealthIndicator.class).health();
+    application.run(context -> {
+      Health health = context.getBean("tallyringHealthIndicator", HealthIndicator.class).health();
 
-          assertThat(health.getStatus()).isEqualTo(Status.DOWN);
-          assertThat(health.getDetails())
-              .containsEntry("rangesTotal", 0)
-              .extractingByKey("reason")
-              .asString()
-              .contains("127.0.0.1:" + silent.getLocalPort());
-        });
+      assertThat(health.getStatus()).isEqualTo(Status.DOWN);
+      assertThat(health.getDetails())
+          .containsEntry("rangesTotal", 0)
+          .extractingByKey("reason")
+          .asString()
+          .contains("127.0.0.1:" + silent.getLocalPort());
+    });
   }
 
   @Test
@@ -166,18 +162,17 @@ final class StarterTest {
     MeterRegistry registry = new SimpleMeterRegistry();
     application
         .withPropertyValues("tallyring.namespace=shop")
-        .run(
-            context -> {
-              context.getBean(MeterBinder.class).bindTo(registry);
+        .run(context -> {
+          context.getBean(MeterBinder.class).bindTo(registry);
 
-              assertThat(
-                      registry
-                          .get("tallyring.client.recorded.increments")
-                          .tag("namespace", "shop")
-                          .functionCounter()
-                          .count())
-                  .isZero();
-            });
+          assertThat(
+                  registry
+                      .get("tallyring.client.recorded.increments")
+                      .tag("namespace", "shop")
+                      .functionCounter()
+                      .count())
+              .isZero();
+        });
   }
 
   @Test
@@ -185,12 +180,11 @@ final class StarterTest {
     application
         .withClassLoader(
             new FilteredClassLoader("io.micrometer", "org.springframework.boot.actuate"))
-        .run(
-            context ->
-                assertThat(context)
-                    .hasNotFailed()
-                    .hasSingleBean(TallyringClient.class)
-                    .doesNotHaveBean("tallyringHealthIndicator")
-                    .doesNotHaveBean("tallyringMetrics"));
+        .run(context ->
+            assertThat(context)
+                .hasNotFailed()
+                .hasSingleBean(TallyringClient.class)
+                .doesNotHaveBean("tallyringHealthIndicator")
+                .doesNotHaveBean("tallyringMetrics"));
   }
 }

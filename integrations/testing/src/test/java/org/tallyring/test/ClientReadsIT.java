@@ -157,11 +157,10 @@ final class ClientReadsIT {
   @Test
   void newKeysAreTrending(TallyringClient client) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(client.query(CLICKS.rankKeys().trending()).rows())
-                    .extracting(Row::key)
-                    .containsExactly("desk", "lamp", "vase"));
+        .untilAsserted(() ->
+            assertThat(client.query(CLICKS.rankKeys().trending()).rows())
+                .extracting(Row::key)
+                .containsExactly("desk", "lamp", "vase"));
   }
 
   @Test

@@ -159,16 +159,14 @@ final class EnsembleZooKeeperTest {
     ensemble.elect(1);
     await("the leader to listen")
         .ignoreExceptions()
-        .untilAsserted(
-            () ->
-                new Socket(InetAddress.getLoopbackAddress(), ensemble.first.quorumPort()).close());
+        .untilAsserted(() ->
+            new Socket(InetAddress.getLoopbackAddress(), ensemble.first.quorumPort()).close());
 
     await("the leader to resign")
-        .until(
-            () -> {
-              ensemble.second.send(LOOKING, 2, 0, 2);
-              return resignations.get() > before;
-            });
+        .until(() -> {
+          ensemble.second.send(LOOKING, 2, 0, 2);
+          return resignations.get() > before;
+        });
 
     assertThat(elected.elapsed()).isGreaterThanOrEqualTo(Duration.ofSeconds(3));
     await("the next election").until(ensemble.second::receive, vote -> vote.round() == 2);

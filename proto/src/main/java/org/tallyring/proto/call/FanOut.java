@@ -83,17 +83,16 @@ public abstract class FanOut<R> {
 
   private CompletableFuture<Result<R>> round(int retries, int restarts) {
     return call(missing)
-        .thenCompose(
-            newest -> {
-              if (!add(newest) && restarts < MAX_RESTARTS) {
-                return round(retries, restarts + 1);
-              }
-              if (missing.isEmpty() || retries == RETRY_MILLIS.length || !mayRetry(result)) {
-                return CompletableFuture.completedFuture(result);
-              }
-              return after(Duration.ofMillis(RETRY_MILLIS[retries]))
-                  .thenCompose(due -> round(retries + 1, 0));
-            });
+        .thenCompose(newest -> {
+          if (!add(newest) && restarts < MAX_RESTARTS) {
+            return round(retries, restarts + 1);
+          }
+          if (missing.isEmpty() || retries == RETRY_MILLIS.length || !mayRetry(result)) {
+            return CompletableFuture.completedFuture(result);
+          }
+          return after(Duration.ofMillis(RETRY_MILLIS[retries]))
+              .thenCompose(due -> round(retries + 1, 0));
+        });
   }
 
   private boolean add(List<Part<R>> newest) {

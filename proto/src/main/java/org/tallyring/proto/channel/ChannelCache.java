@@ -166,12 +166,11 @@ public final class ChannelCache {
    * complete.
    */
   public void retainOnly(Collection<String> addresses) {
-    channels.forEach(
-        (address, cached) -> {
-          if (!addresses.contains(address) && channels.remove(address, cached)) {
-            cached.channel.shutdown();
-          }
-        });
+    channels.forEach((address, cached) -> {
+      if (!addresses.contains(address) && channels.remove(address, cached)) {
+        cached.channel.shutdown();
+      }
+    });
   }
 
   /**

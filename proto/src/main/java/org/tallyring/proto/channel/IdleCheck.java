@@ -118,11 +118,10 @@ final class IdleCheck implements ClientInterceptor {
         && checking.compareAndSet(false, true)) {
       var unused =
           after(GRACE.toNanos())
-              .thenCompose(
-                  ignored ->
-                      isSilent(channel, last)
-                          ? compare(channel, last)
-                          : CompletableFuture.completedFuture(null))
+              .thenCompose(ignored ->
+                  isSilent(channel, last)
+                      ? compare(channel, last)
+                      : CompletableFuture.completedFuture(null))
               .whenComplete((ignored, failure) -> checking.set(false));
     }
   }
@@ -137,15 +136,14 @@ final class IdleCheck implements ClientInterceptor {
     ManagedChannel other = newChannel.get();
     long startedAt = System.nanoTime();
     return probe(other)
-        .thenCompose(
-            responded -> {
-              other.shutdownNow();
-              // A server that was slow on the new connection gets as long again on the old one.
-              return !responded
-                  ? CompletableFuture.completedFuture(null)
-                  : after(Math.max(GRACE.toNanos(), System.nanoTime() - startedAt))
-                      .thenRun(() -> closeIfSilent(channel, since));
-            });
+        .thenCompose(responded -> {
+          other.shutdownNow();
+          // A server that was slow on the new connection gets as long again on the old one.
+          return !responded
+              ? CompletableFuture.completedFuture(null)
+              : after(Math.max(GRACE.toNanos(), System.nanoTime() - startedAt))
+                  .thenRun(() -> closeIfSilent(channel, since));
+        });
   }
 
   private void closeIfSilent(ManagedChannel channel, long since) {

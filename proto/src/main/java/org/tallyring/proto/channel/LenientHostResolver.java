@@ -65,12 +65,11 @@ final class LenientHostResolver extends NameResolver {
     if (!resolving) {
       resolving = true;
       requireNonNull(args.getOffloadExecutor())
-          .execute(
-              () -> {
-                ResolutionResult result =
-                    ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
-                args.getSynchronizationContext().execute(() -> deliver(result));
-              });
+          .execute(() -> {
+            ResolutionResult result =
+                ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
+            args.getSynchronizationContext().execute(() -> deliver(result));
+          });
     }
   }
 

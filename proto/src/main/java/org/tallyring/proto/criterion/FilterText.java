@@ -131,9 +131,8 @@ public final class FilterText {
     return filter.getName()
         + (filter.getOperator() == Filter.Operator.OPERATOR_NOT_IN ? " not in " : " in ")
         + filter.getValuesList().stream()
-            .map(
-                value ->
-                    value.matches("[\\w.-]+") ? value : '"' + value.replace("\"", "\"\"") + '"')
+            .map(value ->
+                value.matches("[\\w.-]+") ? value : '"' + value.replace("\"", "\"\"") + '"')
             .collect(Collectors.joining(",", "(", ")"));
   }
 
@@ -187,13 +186,12 @@ public final class FilterText {
   public static List<Filter> of(Map<String, String> labels) {
     return new TreeMap<>(labels)
         .entrySet().stream()
-            .map(
-                label ->
-                    Filter.newBuilder()
-                        .setName(label.getKey())
-                        .setOperator(Filter.Operator.OPERATOR_IN)
-                        .addValues(label.getValue().isEmpty() ? LabelRules.NONE : label.getValue())
-                        .build())
+            .map(label ->
+                Filter.newBuilder()
+                    .setName(label.getKey())
+                    .setOperator(Filter.Operator.OPERATOR_IN)
+                    .addValues(label.getValue().isEmpty() ? LabelRules.NONE : label.getValue())
+                    .build())
             .toList();
   }
 

@@ -31,14 +31,14 @@ public final class MetricFields {
                       String.class,
                       "NAME",
                       """
-          The counting strategy. A new metric has fixed_window by default.
-          fixed_window: exact, in buckets of minutes or --bucket, hours, days, months and all time.
-          sliding_window: exact to the millisecond over --horizon, and exact totals.
-          morris: approximate, two bytes per counter.
-          heavy_hitters: the keys with the highest counts, in bounded memory.
-          distinct: the approximate number of distinct users.
-          max, min, last: the highest, lowest or latest value instead of a sum.\
-          """)),
+                      The counting strategy. A new metric has fixed_window by default.
+                      fixed_window: exact, in buckets of minutes or --bucket, hours, days, months and all time.
+                      sliding_window: exact to the millisecond over --horizon, and exact totals.
+                      morris: approximate, two bytes per counter.
+                      heavy_hitters: the keys with the highest counts, in bounded memory.
+                      distinct: the approximate number of distinct users.
+                      max, min, last: the highest, lowest or latest value instead of a sum.\
+                      """)),
               Arrays.stream(StrategyParameter.values()).map(StrategyParameter::field))
           .toList();
 
@@ -212,12 +212,11 @@ public final class MetricFields {
         metric.hasFixedWindow() ? List.of("strategy", "bucket") : DefinitionField.names(STRATEGY);
     StringJoiner text = new StringJoiner(" ");
     format(metric.toBuilder().clearLabels().build())
-        .forEach(
-            (field, value) ->
-                text.add(
-                    unnamed.contains(field)
-                        ? value.toString()
-                        : value instanceof Boolean ? field : field + " " + value));
+        .forEach((field, value) ->
+            text.add(
+                unnamed.contains(field)
+                    ? value.toString()
+                    : value instanceof Boolean ? field : field + " " + value));
     return metric.getLabelsCount() == 0
         ? text.toString()
         : text + " by " + String.join(", ", metric.getLabelsList());

@@ -73,12 +73,10 @@ public record CountedRow(
     List<Map<String, String>> labels = new ArrayList<>(List.of(Map.of()));
     batch
         .getLabelSetsList()
-        .forEach(
-            set ->
-                labels.add(
-                    new TreeMap<>(
-                        Maps.filterValues(
-                            set.getLabelsMap(), value -> !LabelRules.isNone(value)))));
+        .forEach(set ->
+            labels.add(
+                new TreeMap<>(
+                    Maps.filterValues(set.getLabelsMap(), value -> !LabelRules.isNone(value)))));
     List<CountedRow> rows = new ArrayList<>(batch.getKeyLengthsCount());
     Slices keys = new Slices(batch.getKeys(), batch.getKeyLengthsList());
     Slices users = new Slices(batch.getUsers(), batch.getUserLengthsList());

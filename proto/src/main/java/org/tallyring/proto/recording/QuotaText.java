@@ -87,12 +87,11 @@ public final class QuotaText {
               WINDOWS.stream()
                   .filter(window -> Windows.name(window).equals(per))
                   .findAny()
-                  .orElseThrow(
-                      () ->
-                          invalid(
-                              "per",
-                              per == null ? "none" : per,
-                              WINDOW_RULE + "; or a span in last; or start and end")))
+                  .orElseThrow(() ->
+                      invalid(
+                          "per",
+                          per == null ? "none" : per,
+                          WINDOW_RULE + "; or a span in last; or start and end")))
           .build();
     }
     if (per != null) {

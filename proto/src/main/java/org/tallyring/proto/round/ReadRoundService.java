@@ -69,12 +69,11 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
     }
     return methods
         .named(round.getMethod())
-        .orElseThrow(
-            () ->
-                Errors.of(
-                    Status.Code.UNIMPLEMENTED,
-                    ErrorReason.ERROR_REASON_BAD_PARAMETER,
-                    "method: " + round.getMethod() + " (expected: a read that this server has)"));
+        .orElseThrow(() ->
+            Errors.of(
+                Status.Code.UNIMPLEMENTED,
+                ErrorReason.ERROR_REASON_BAD_PARAMETER,
+                "method: " + round.getMethod() + " (expected: a read that this server has)"));
   }
 
   private <Q, R> void serve(

@@ -92,9 +92,8 @@ public final class RoundChannels {
       byServer.computeIfAbsent(read.route(), absent -> new ArrayList<>()).add(read.call());
     }
     List<CompletableFuture<?>> calls = new ArrayList<>();
-    byServer.forEach(
-        (route, own) ->
-            calls.add(own.size() == 1 ? own.get(0).goAlone() : new Round(route, own).start()));
+    byServer.forEach((route, own) ->
+        calls.add(own.size() == 1 ? own.get(0).goAlone() : new Round(route, own).start()));
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
   }
 
@@ -164,11 +163,10 @@ public final class RoundChannels {
       if (route.method().endsWith(COUNTS)) {
         ended.complete(null);
       }
-      scheduler.execute(
-          () -> {
-            response.getOutcomesList().forEach(each -> reads.get(each.getIndex()).end(each));
-            scheduler.execute(() -> ended.complete(null));
-          });
+      scheduler.execute(() -> {
+        response.getOutcomesList().forEach(each -> reads.get(each.getIndex()).end(each));
+        scheduler.execute(() -> ended.complete(null));
+      });
     }
 
     @Override

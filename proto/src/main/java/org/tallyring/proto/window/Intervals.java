@@ -48,12 +48,9 @@ public final class Intervals {
       }
       WindowLevel level =
           Windows.level(message.getBucket())
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "interval.bucket: "
-                              + message.getBucket()
-                              + " (expected: a kind of bucket)"));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "interval.bucket: " + message.getBucket() + " (expected: a kind of bucket)"));
       return new Interval(
           level,
           BucketWidth.MINUTE.in(calendar),

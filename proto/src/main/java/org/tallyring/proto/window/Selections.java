@@ -56,20 +56,19 @@ public final class Selections {
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW
    */
   public static TimeSelection of(WindowSelector selector) {
-    return translated(
-        () -> {
-          TimeSelection selection =
-              isDateRange(selector)
-                  ? dateRange(selector)
-                  : selector.hasLast() ? span(selector) : window(selector);
-          return switch (selector.getAlign()) {
-            case ALIGN_UNSPECIFIED -> selection;
-            case ALIGN_AROUND -> selection.around();
-            case UNRECOGNIZED ->
-                throw new IllegalArgumentException(
-                    "align: " + selector.getAlignValue() + " (expected: around, or none)");
-          };
-        });
+    return translated(() -> {
+      TimeSelection selection =
+          isDateRange(selector)
+              ? dateRange(selector)
+              : selector.hasLast() ? span(selector) : window(selector);
+      return switch (selector.getAlign()) {
+        case ALIGN_UNSPECIFIED -> selection;
+        case ALIGN_AROUND -> selection.around();
+        case UNRECOGNIZED ->
+            throw new IllegalArgumentException(
+                "align: " + selector.getAlignValue() + " (expected: around, or none)");
+      };
+    });
   }
 
   /**
@@ -114,14 +113,11 @@ public final class Selections {
     Moment moment = moment(selector, Moment.SEALED);
     return Windows.period(selector.getWindow())
         .map(period -> TimeSelection.window(period, moment))
-        .orElseGet(
-            () ->
-                TimeSelection.window(
-                    level(
-                        "window",
-                        selector.getWindow(),
-                        "hour, day, week, month, quarter, year or all"),
-                    moment));
+        .orElseGet(() ->
+            TimeSelection.window(
+                level(
+                    "window", selector.getWindow(), "hour, day, week, month, quarter, year or all"),
+                moment));
   }
 
   private static TimeSelection span(WindowSelector selector) {
@@ -156,9 +152,8 @@ public final class Selections {
 
   private static WindowLevel level(String field, Window window, String rule) {
     return Windows.level(window)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(field + ": " + window + " (expected: " + rule + ")"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(field + ": " + window + " (expected: " + rule + ")"));
   }
 
   /**
@@ -244,25 +239,24 @@ public final class Selections {
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW
    */
   public static Interval period(GetSeriesRequest request, BucketWidth width, long nowMillis) {
-    return translated(
-        () -> {
-          if (!request.hasStartTime() && !request.hasLast()) {
-            throw new IllegalArgumentException("start_time: none (expected: a time)");
-          }
-          boolean isBaseResolution = request.getStep() == Window.WINDOW_BUCKET;
-          WindowLevel step = step(request.getStep(), width);
-          Calendar calendar = width.calendar();
-          BucketWidth buckets = isBaseResolution ? width : BucketWidth.MINUTE.in(calendar);
-          long end =
-              request.hasEndTime()
-                  ? time(request.getEndTime(), request.getLocalEnd(), calendar)
-                  : nowMillis;
-          long start =
-              request.hasLast()
-                  ? SeriesPeriod.start(step, buckets, ProtoTimes.duration(request.getLast()), end)
-                  : time(request.getStartTime(), request.getLocalStart(), calendar);
-          return SeriesPeriod.of(step, buckets, start, end);
-        });
+    return translated(() -> {
+      if (!request.hasStartTime() && !request.hasLast()) {
+        throw new IllegalArgumentException("start_time: none (expected: a time)");
+      }
+      boolean isBaseResolution = request.getStep() == Window.WINDOW_BUCKET;
+      WindowLevel step = step(request.getStep(), width);
+      Calendar calendar = width.calendar();
+      BucketWidth buckets = isBaseResolution ? width : BucketWidth.MINUTE.in(calendar);
+      long end =
+          request.hasEndTime()
+              ? time(request.getEndTime(), request.getLocalEnd(), calendar)
+              : nowMillis;
+      long start =
+          request.hasLast()
+              ? SeriesPeriod.start(step, buckets, ProtoTimes.duration(request.getLast()), end)
+              : time(request.getStartTime(), request.getLocalStart(), calendar);
+      return SeriesPeriod.of(step, buckets, start, end);
+    });
   }
 
   /**

@@ -90,11 +90,10 @@ final class ErrorsTest {
     BadRequest badRequest = proto(error).getDetails(1).unpack(BadRequest.class);
     assertThat(badRequest.getFieldViolationsList())
         .singleElement()
-        .satisfies(
-            violation -> {
-              assertThat(violation.getField()).isEqualTo("page.k");
-              assertThat(violation.getDescription()).isEqualTo("k: 0 (expected: 1..1000)");
-            });
+        .satisfies(violation -> {
+          assertThat(violation.getField()).isEqualTo("page.k");
+          assertThat(violation.getDescription()).isEqualTo("k: 0 (expected: 1..1000)");
+        });
   }
 
   @Test

@@ -98,19 +98,16 @@ final class SelectionsTest {
           .isEqualTo(interval);
     }
     for (long bucket : new long[] {0, -1, 7_000, 7_200_000}) {
-      assertThatThrownBy(
-              () ->
-                  Intervals.fromProto(
-                      org.tallyring.proto.internal.v1.Interval.newBuilder()
-                          .setBucket(Window.WINDOW_BUCKET)
-                          .setBucketMillis(bucket)
-                          .setEndMillis(25_200_000)
-                          .build(),
-                      Calendar.UTC))
-          .satisfies(
-              failure ->
-                  assertThat(Errors.reasonOf(failure))
-                      .isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
+      assertThatThrownBy(() ->
+              Intervals.fromProto(
+                  org.tallyring.proto.internal.v1.Interval.newBuilder()
+                      .setBucket(Window.WINDOW_BUCKET)
+                      .setBucketMillis(bucket)
+                      .setEndMillis(25_200_000)
+                      .build(),
+                  Calendar.UTC))
+          .satisfies(failure ->
+              assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
     }
   }
 
@@ -141,23 +138,20 @@ final class SelectionsTest {
   @Test
   void expiredWindowIsNotFoundAndReportsTheRetentionCutoff() {
     KeptBuckets kept = KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, NOW);
-    assertThatThrownBy(
-            () ->
-                Selections.resolve(
-                    Selections.of(
-                        WindowSelector.newBuilder().setWindow(Window.WINDOW_HOUR).build()),
-                    NOW,
-                    LATENESS,
-                    BucketWidth.MINUTE,
-                    kept))
-        .satisfies(
-            failure -> {
-              assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.NOT_FOUND);
-              assertThat(Errors.reasonOf(failure))
-                  .isEqualTo(ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED);
-              assertThat(Errors.metadataOf(failure))
-                  .containsEntry("keptFromMillis", Long.toString(NOW));
-            });
+    assertThatThrownBy(() ->
+            Selections.resolve(
+                Selections.of(WindowSelector.newBuilder().setWindow(Window.WINDOW_HOUR).build()),
+                NOW,
+                LATENESS,
+                BucketWidth.MINUTE,
+                kept))
+        .satisfies(failure -> {
+          assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.NOT_FOUND);
+          assertThat(Errors.reasonOf(failure))
+              .isEqualTo(ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED);
+          assertThat(Errors.metadataOf(failure))
+              .containsEntry("keptFromMillis", Long.toString(NOW));
+        });
   }
 
   @Test
@@ -179,10 +173,8 @@ final class SelectionsTest {
           request.clone().setStartTime(time("0001-01-01T00:00:00Z")).build(),
         }) {
       assertThatThrownBy(() -> Selections.period(bad, BucketWidth.MINUTE, NOW))
-          .satisfies(
-              failure ->
-                  assertThat(Errors.reasonOf(failure))
-                      .isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
+          .satisfies(failure ->
+              assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
     }
   }
 
@@ -203,12 +195,11 @@ final class SelectionsTest {
   private static void assertBad(WindowSelector.Builder selector, String message) {
     assertThatThrownBy(() -> resolved(selector))
         .hasMessageContaining(message)
-        .satisfies(
-            failure -> {
-              assertThat(Status.fromThrowable(failure).getCode())
-                  .isEqualTo(Status.Code.INVALID_ARGUMENT);
-              assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW);
-            });
+        .satisfies(failure -> {
+          assertThat(Status.fromThrowable(failure).getCode())
+              .isEqualTo(Status.Code.INVALID_ARGUMENT);
+          assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW);
+        });
   }
 
   private static Resolved resolved(WindowSelector.Builder selector) {

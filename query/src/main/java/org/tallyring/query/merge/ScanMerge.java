@@ -77,16 +77,15 @@ public final class ScanMerge {
     ranges.forEach(merged::addRanges);
     total.add(part.getTotal());
     part.getExtentsList()
-        .forEach(
-            extent ->
-                extents.merge(
-                    extent.getBucket(),
-                    extent,
-                    (one, other) ->
-                        one.toBuilder()
-                            .setStartMillis(Math.min(one.getStartMillis(), other.getStartMillis()))
-                            .setEndMillis(Math.max(one.getEndMillis(), other.getEndMillis()))
-                            .build()));
+        .forEach(extent ->
+            extents.merge(
+                extent.getBucket(),
+                extent,
+                (one, other) ->
+                    one.toBuilder()
+                        .setStartMillis(Math.min(one.getStartMillis(), other.getStartMillis()))
+                        .setEndMillis(Math.max(one.getEndMillis(), other.getEndMillis()))
+                        .build()));
     for (ScanGroup group : partGroups) {
       int groupsBefore = groups.size();
       MergedGroup into = groups.computeIfAbsent(group.getId(), id -> new MergedGroup());

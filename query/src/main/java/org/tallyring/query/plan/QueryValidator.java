@@ -137,15 +137,14 @@ public final class QueryValidator {
   private MetricDefinition read(String option, String name) {
     MetricDefinition found =
         find(name)
-            .orElseThrow(
-                () -> {
-                  String violation = NameRules.violation("metric", name);
-                  return name.isEmpty()
-                      ? QueryErrors.invalid(option, "no metric", "the name of one")
-                      : violation == null
-                          ? MetricErrors.notFound(name, namespace.getMetricsList().stream())
-                          : Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, option, violation);
-                });
+            .orElseThrow(() -> {
+              String violation = NameRules.violation("metric", name);
+              return name.isEmpty()
+                  ? QueryErrors.invalid(option, "no metric", "the name of one")
+                  : violation == null
+                      ? MetricErrors.notFound(name, namespace.getMetricsList().stream())
+                      : Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, option, violation);
+            });
     metrics.put(name, found);
     return found;
   }

@@ -136,12 +136,11 @@ public final class RequestChecks {
             request.getSearchBytes(),
             "value",
             request.getRankOfValueBytes())
-        .forEach(
-            (name, bytes) -> {
-              if (!bytes.isEmpty()) {
-                checkKey(name, bytes);
-              }
-            });
+        .forEach((name, bytes) -> {
+          if (!bytes.isEmpty()) {
+            checkKey(name, bytes);
+          }
+        });
   }
 
   /** Rejects bytes that no key can have. */

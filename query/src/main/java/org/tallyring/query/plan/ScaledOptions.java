@@ -27,10 +27,9 @@ final class ScaledOptions {
       converted.addValues(
           Long.toString(
               Decimals.minorUnits(value, scale)
-                  .orElseThrow(
-                      () ->
-                          QueryErrors.invalid(
-                              "where", FilterText.format(filter), Decimals.rule(scale)))));
+                  .orElseThrow(() ->
+                      QueryErrors.invalid(
+                          "where", FilterText.format(filter), Decimals.rule(scale)))));
     }
     return converted.build();
   }

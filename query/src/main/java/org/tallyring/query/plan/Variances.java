@@ -14,11 +14,8 @@ public final class Variances {
   /** The columns with the variance of another column's counts. */
   public static List<ScanColumn> columns(ScanColumn counts) {
     return IntStream.range(0, Sampling.DIGITS)
-        .mapToObj(
-            digit ->
-                counts.toBuilder()
-                    .setMetric(Sampling.digitMetric(counts.getMetric(), digit))
-                    .build())
+        .mapToObj(digit ->
+            counts.toBuilder().setMetric(Sampling.digitMetric(counts.getMetric(), digit)).build())
         .toList();
   }
 

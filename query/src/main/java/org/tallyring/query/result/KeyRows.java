@@ -73,10 +73,9 @@ public final class KeyRows {
   public static Map<GroupId, List<QueryRow>> concat(
       Map<GroupId, List<QueryRow>> rows, Map<GroupId, List<QueryRow>> more) {
     Map<GroupId, List<QueryRow>> all = new HashMap<>(rows);
-    more.forEach(
-        (group, added) ->
-            all.merge(
-                group, added, (top, rest) -> Stream.concat(top.stream(), rest.stream()).toList()));
+    more.forEach((group, added) ->
+        all.merge(
+            group, added, (top, rest) -> Stream.concat(top.stream(), rest.stream()).toList()));
     return all;
   }
 
@@ -100,11 +99,10 @@ public final class KeyRows {
   /** A probe for each row of a scan that is wanted. */
   public static List<Probe> probes(ScanResponse lookup, BiPredicate<GroupId, ByteString> wanted) {
     return lookup.getGroupsList().stream()
-        .flatMap(
-            group ->
-                group.getRowsList().stream()
-                    .filter(row -> wanted.test(group.getId(), row.getKey()))
-                    .map(row -> Probe.newBuilder().setGroup(group.getId()).setRow(row).build()))
+        .flatMap(group ->
+            group.getRowsList().stream()
+                .filter(row -> wanted.test(group.getId(), row.getKey()))
+                .map(row -> Probe.newBuilder().setGroup(group.getId()).setRow(row).build()))
         .toList();
   }
 
@@ -185,12 +183,11 @@ public final class KeyRows {
    */
   static long[] counts(QueryPlan plan, List<Sum> sums, LongSupplier overflow) {
     return IntStream.range(0, plan.scan().getOutputs())
-        .mapToLong(
-            column ->
-                Aggregate.valueOf(
-                        column < sums.size() ? sums.get(column) : Sum.getDefaultInstance(),
-                        plan.scan().getColumns(column))
-                    .orElseGet(overflow))
+        .mapToLong(column ->
+            Aggregate.valueOf(
+                    column < sums.size() ? sums.get(column) : Sum.getDefaultInstance(),
+                    plan.scan().getColumns(column))
+                .orElseGet(overflow))
         .toArray();
   }
 

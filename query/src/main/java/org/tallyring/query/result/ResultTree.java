@@ -232,11 +232,10 @@ public final class ResultTree {
           present
               .labelGroup(value)
               .or(() -> earlier == null ? Optional.empty() : earlier.labelGroup(value))
-              .orElseGet(
-                  () ->
-                      GroupId.newBuilder()
-                          .setValue(LabelGroups.parse(value, plan.scan().getBy()))
-                          .build());
+              .orElseGet(() ->
+                  GroupId.newBuilder()
+                      .setValue(LabelGroups.parse(value, plan.scan().getBy()))
+                      .build());
       return root.addRows(labelRow(id, 0, earlierRanks)).build();
     }
     long[] ranks = KeyRows.ranks(plan, all, cursor);

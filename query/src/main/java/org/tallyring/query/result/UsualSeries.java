@@ -99,10 +99,9 @@ public final class UsualSeries {
     Map<Long, Double> variances = new HashMap<>();
     history.getGroupsList().stream()
         .filter(group -> plan.metric().getSampled() && group.getId().hasSlice())
-        .forEach(
-            group ->
-                variances.put(
-                    earlier.get(group.getId().getSlice()).startMillis(), Variances.of(group)));
+        .forEach(group ->
+            variances.put(
+                earlier.get(group.getId().getSlice()).startMillis(), Variances.of(group)));
     double unit = (double) Decimals.unit(plan.metric().getScale());
     List<QueryRow> points = new ArrayList<>();
     int young = 0;
@@ -175,11 +174,9 @@ public final class UsualSeries {
     long finalUntil = time.width().start(level, time.nowMillis() - time.latenessMillis());
     List<QueryRow> unusual =
         points.stream()
-            .filter(
-                point ->
-                    point.getScoreMicros() >= min
-                        || (point.getScoreMicros() <= -min
-                            && step(point).endMillis() <= finalUntil))
+            .filter(point ->
+                point.getScoreMicros() >= min
+                    || (point.getScoreMicros() <= -min && step(point).endMillis() <= finalUntil))
             .toList();
     if (points.stream().anyMatch(point -> isClipped(step(point)))) {
       result.addNotes("steps that are only partly in the selected time were not examined");

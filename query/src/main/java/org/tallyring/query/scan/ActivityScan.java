@@ -53,11 +53,8 @@ final class ActivityScan {
           });
     }
     return active.entrySet().stream()
-        .map(
-            cohort ->
-                group(cohort.getValue())
-                    .setId(GroupId.newBuilder().setSlice(cohort.getKey()))
-                    .build())
+        .map(cohort ->
+            group(cohort.getValue()).setId(GroupId.newBuilder().setSlice(cohort.getKey())).build())
         .toList();
   }
 

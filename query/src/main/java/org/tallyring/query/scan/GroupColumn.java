@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.apache.datasketches.hll.HllSketch;
-import org.apache.datasketches.hll.TgtHllType;
 import org.apache.datasketches.hll.HllUnion;
+import org.apache.datasketches.hll.TgtHllType;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.internal.v1.ValueRule;
@@ -227,12 +227,11 @@ final class GroupColumn {
         total.add(lookup == null ? counts[i] : lookup.applyAsLong(i));
       }
     }
-    users.forEach(
-        (slot, ofKey) -> {
-          if (selected.test(slot)) {
-            total.add(ofKey.sketch());
-          }
-        });
+    users.forEach((slot, ofKey) -> {
+      if (selected.test(slot)) {
+        total.add(ofKey.sketch());
+      }
+    });
     return total.toProto();
   }
 }

@@ -216,14 +216,12 @@ final class KeyRanking {
     // The last skipped row is the later of the last skipped ones of the two parts.
     KeyRow last =
         Stream.of(base, changed)
-            .flatMap(
-                rows -> {
-                  int[] order = rows.sort();
-                  int end =
-                      RankedRows.endOfPrefix(
-                          order, 0, row -> countThrough(row(rows, row)) <= start);
-                  return end == 0 ? Stream.empty() : Stream.of(row(rows, order[end - 1]));
-                })
+            .flatMap(rows -> {
+              int[] order = rows.sort();
+              int end =
+                  RankedRows.endOfPrefix(order, 0, row -> countThrough(row(rows, row)) <= start);
+              return end == 0 ? Stream.empty() : Stream.of(row(rows, order[end - 1]));
+            })
             .max(RowOrder.of(plan().getAscending()))
             .orElseThrow();
     return nearest(last, 1, limit);

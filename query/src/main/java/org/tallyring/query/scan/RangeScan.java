@@ -115,11 +115,10 @@ public final class RangeScan {
           scan.bounds().keySet().stream()
               .map(counts::metric)
               .filter(Objects::nonNull)
-              .forEach(
-                  metric ->
-                      metric
-                          .extents()
-                          .forEach(extent -> response.addExtents(Intervals.toProto(extent))));
+              .forEach(metric ->
+                  metric
+                      .extents()
+                      .forEach(extent -> response.addExtents(Intervals.toProto(extent))));
       case UNRECOGNIZED ->
           throw Errors.invalid(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,

@@ -38,21 +38,19 @@ public final class Scan {
   public Scan(ScanPlan plan, Calendar calendar) {
     this.plan = plan;
     excluded =
-        Suppliers.memoize(
-            () ->
-                plan.getExceptList().stream()
-                    .map(ByteString::toByteArray)
-                    .sorted(Arrays::compareUnsigned)
-                    .toList());
+        Suppliers.memoize(() ->
+            plan.getExceptList().stream()
+                .map(ByteString::toByteArray)
+                .sorted(Arrays::compareUnsigned)
+                .toList());
     period = BucketSet.of(plan.getPeriod(), calendar);
     slices = plan.getSlicesList().stream().map(slice -> BucketSet.of(slice, calendar)).toList();
     baselines =
         plan.getColumnsList().stream()
-            .map(
-                column ->
-                    column.hasBaseline()
-                        ? Optional.of(BucketSet.of(column.getBaseline(), calendar))
-                        : Optional.<BucketSet>empty())
+            .map(column ->
+                column.hasBaseline()
+                    ? Optional.of(BucketSet.of(column.getBaseline(), calendar))
+                    : Optional.<BucketSet>empty())
             .toList();
     List<Interval> shared =
         enclosing(Stream.concat(Stream.of(period), slices.stream()).flatMap(BucketSet::intervals));
@@ -67,17 +65,16 @@ public final class Scan {
   /** For each level, the smallest interval that contains all those of that level. */
   private static List<Interval> enclosing(Stream<Interval> intervals) {
     Map<WindowLevel, Interval> byLevel = new EnumMap<>(WindowLevel.class);
-    intervals.forEach(
-        interval ->
-            byLevel.merge(
-                interval.level(),
-                interval,
-                (one, other) ->
-                    new Interval(
-                        one.level(),
-                        one.width(),
-                        Math.min(one.startMillis(), other.startMillis()),
-                        Math.max(one.endMillis(), other.endMillis()))));
+    intervals.forEach(interval ->
+        byLevel.merge(
+            interval.level(),
+            interval,
+            (one, other) ->
+                new Interval(
+                    one.level(),
+                    one.width(),
+                    Math.min(one.startMillis(), other.startMillis()),
+                    Math.max(one.endMillis(), other.endMillis()))));
     return List.copyOf(byLevel.values());
   }
 
@@ -184,19 +181,17 @@ public final class Scan {
   @Override
   public String toString() {
     StringJoiner text = new StringJoiner("; ");
-    bounds.forEach(
-        (metric, intervals) ->
-            intervals.forEach(
-                time ->
-                    text.add(
-                        metric
-                            + (readsLabels(metric) ? " by label" : "")
-                            + (time.level() == WindowLevel.ALL
-                                ? " of all time"
-                                : " from "
-                                    + time.width().calendar().text(time.startMillis())
-                                    + " to "
-                                    + time.width().calendar().text(time.endMillis())))));
+    bounds.forEach((metric, intervals) ->
+        intervals.forEach(time ->
+            text.add(
+                metric
+                    + (readsLabels(metric) ? " by label" : "")
+                    + (time.level() == WindowLevel.ALL
+                        ? " of all time"
+                        : " from "
+                            + time.width().calendar().text(time.startMillis())
+                            + " to "
+                            + time.width().calendar().text(time.endMillis())))));
     return text + (slices.isEmpty() ? "" : ", in " + slices.size() + " steps");
   }
 

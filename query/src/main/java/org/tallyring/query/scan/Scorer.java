@@ -48,10 +48,9 @@ public final class Scorer {
     weights = Longs.toArray(scoring.getWeightsMicrosList());
     valueInputs =
         IntStream.range(0, plan.getColumnsCount())
-            .filter(
-                column ->
-                    Ints.contains(inputs, column)
-                        && plan.getColumns(column).getRule() != ValueRule.VALUE_RULE_NONE)
+            .filter(column ->
+                Ints.contains(inputs, column)
+                    && plan.getColumns(column).getRule() != ValueRule.VALUE_RULE_NONE)
             .toArray();
     boolean scaled = scoring.getScalesCount() > 0;
     ratioFactor =

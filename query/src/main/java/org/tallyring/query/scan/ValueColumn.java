@@ -95,12 +95,11 @@ final class ValueColumn {
         total.offer(rule, values[slot], times[slot]);
       }
     }
-    sparse.forEach(
-        (slot, choice) -> {
-          if (mode == GroupColumn.Mode.SUM || selected.test(slot)) {
-            total.offer(rule, choice.value(), choice.timeMillis());
-          }
-        });
+    sparse.forEach((slot, choice) -> {
+      if (mode == GroupColumn.Mode.SUM || selected.test(slot)) {
+        total.offer(rule, choice.value(), choice.timeMillis());
+      }
+    });
     return total.toProto();
   }
 }

@@ -27,11 +27,10 @@ public final class EmptyResult {
     }
     List<Filter> filters =
         request.getWhereList().stream()
-            .filter(
-                filter ->
-                    filter.getOperator() == Filter.Operator.OPERATOR_IN
-                        && filter.getValuesList().stream()
-                            .anyMatch(value -> FilterText.integer(value).isEmpty()))
+            .filter(filter ->
+                filter.getOperator() == Filter.Operator.OPERATOR_IN
+                    && filter.getValuesList().stream()
+                        .anyMatch(value -> FilterText.integer(value).isEmpty()))
             .sorted(Comparator.comparing(Filter::getName))
             .toList();
     return filters.isEmpty() ? Optional.empty() : Optional.of(filters);

@@ -83,12 +83,11 @@ final class QueryParameters {
     (request.getFunnelCount() > 0 && !List.of("asc", "desc").contains(text("order").orElse(""))
             ? choice("order", "sequence", "any")
             : choice("order", "asc", "desc"))
-        .ifPresent(
-            order ->
-                request
-                    .setAnyOrder(order.equals("any"))
-                    .setAscending(order.equals("asc"))
-                    .setDescending(order.equals("desc")));
+        .ifPresent(order ->
+            request
+                .setAnyOrder(order.equals("any"))
+                .setAscending(order.equals("asc"))
+                .setDescending(order.equals("desc")));
     choice("ties", "equal", "first")
         .ifPresent(ties -> request.setTies(Ties.valueOf(constant("TIES_", ties))));
     number("offset", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + Integer.MAX_VALUE)
@@ -109,13 +108,12 @@ final class QueryParameters {
       request.getTrendBuilder();
     }
     text("min_count")
-        .ifPresent(
-            text -> {
-              if (!FilterText.isNumber(text)) {
-                throw QueryErrors.invalid("min_count", text, "a number above 0");
-              }
-              request.getTrendBuilder().setDecimalMinCount(text);
-            });
+        .ifPresent(text -> {
+          if (!FilterText.isNumber(text)) {
+            throw QueryErrors.invalid("min_count", text, "a number above 0");
+          }
+          request.getTrendBuilder().setDecimalMinCount(text);
+        });
     number(
             "baseline_hours",
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -125,13 +123,12 @@ final class QueryParameters {
       request.setAnomalies(Anomalies.getDefaultInstance());
     }
     text("min_score")
-        .ifPresent(
-            text -> {
-              if (!FilterText.isNumber(text)) {
-                throw QueryErrors.invalid("min_score", text, "1..100");
-              }
-              request.getAnomaliesBuilder().setMinScore(Double.parseDouble(text));
-            });
+        .ifPresent(text -> {
+          if (!FilterText.isNumber(text)) {
+            throw QueryErrors.invalid("min_score", text, "1..100");
+          }
+          request.getAnomaliesBuilder().setMinScore(Double.parseDouble(text));
+        });
     return request
         .setExpected(flag("expected"))
         .setCountKeys(flag("keys"))
@@ -181,30 +178,25 @@ final class QueryParameters {
     choice(ErrorReason.ERROR_REASON_BAD_WINDOW, "window", WINDOWS)
         .ifPresent(kind -> window.setWindow(Window.valueOf(constant("WINDOW_", kind))));
     text("start")
-        .ifPresent(
-            start ->
-                window
-                    .setStartTime(time("start", start, TIME_RULE))
-                    .setLocalStart(!TimeText.hasOffset(start)));
+        .ifPresent(start ->
+            window
+                .setStartTime(time("start", start, TIME_RULE))
+                .setLocalStart(!TimeText.hasOffset(start)));
     text("end")
-        .ifPresent(
-            end ->
-                window
-                    .setEndTime(time("end", end, TIME_RULE))
-                    .setLocalEnd(!TimeText.hasOffset(end)));
+        .ifPresent(end ->
+            window.setEndTime(time("end", end, TIME_RULE)).setLocalEnd(!TimeText.hasOffset(end)));
     text("last").ifPresent(last -> setLast(window, SpanText.parse("last", last)));
     text("at")
-        .ifPresent(
-            at -> {
-              switch (at) {
-                case "current" -> window.setCurrent(true);
-                case "sealed" -> window.setSealed(true);
-                default ->
-                    window
-                        .setTime(time("at", at, "current, sealed or " + TIME_RULE))
-                        .setLocal(!TimeText.hasOffset(at));
-              }
-            });
+        .ifPresent(at -> {
+          switch (at) {
+            case "current" -> window.setCurrent(true);
+            case "sealed" -> window.setSealed(true);
+            default ->
+                window
+                    .setTime(time("at", at, "current, sealed or " + TIME_RULE))
+                    .setLocal(!TimeText.hasOffset(at));
+          }
+        });
     if (choice("align", "around").isPresent()) {
       if (!window.hasLast() && !Selections.isDateRange(window.build())) {
         throw badWindow("align", "around", "only together with last or start");

@@ -92,14 +92,13 @@ public final class ResultDocument {
     }
     List<String> notes = new ArrayList<>(response.getNotesList());
     EmptyResult.labelFilters(request, response)
-        .ifPresent(
-            filters ->
-                notes.add(
-                    "where: "
-                        + EmptyResult.text(filters)
-                        + " (expected: what was counted in this time; top-k?by="
-                        + filters.get(0).getName()
-                        + " shows which values there are)"));
+        .ifPresent(filters ->
+            notes.add(
+                "where: "
+                    + EmptyResult.text(filters)
+                    + " (expected: what was counted in this time; top-k?by="
+                    + filters.get(0).getName()
+                    + " shows which values there are)"));
     if (!notes.isEmpty()) {
       document.put("note", String.join(". ", notes));
     }

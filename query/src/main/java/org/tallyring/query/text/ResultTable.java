@@ -182,11 +182,10 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   public ResultTable namedBy(String metric) {
     return new ResultTable(
         columns.stream()
-            .map(
-                name ->
-                    name.equals("count")
-                        ? metric
-                        : name.equals("compared_count") ? "compared_" + metric : name)
+            .map(name ->
+                name.equals("count")
+                    ? metric
+                    : name.equals("compared_count") ? "compared_" + metric : name)
             .toList(),
         rows);
   }
@@ -205,9 +204,8 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
 
   private static String csv(Stream<? extends List<?>> lines) {
     return lines
-        .map(
-            row ->
-                row.stream().map(ResultTable::csvCell).collect(Collectors.joining(",", "", "\n")))
+        .map(row ->
+            row.stream().map(ResultTable::csvCell).collect(Collectors.joining(",", "", "\n")))
         .collect(Collectors.joining());
   }
 

@@ -95,12 +95,11 @@ public final class UsualHistory {
   public Usual usual(ToLongFunction<Interval> counts, double unit) {
     return Usual.learn(
         series().stream()
-            .map(
-                each ->
-                    each.stream()
-                        .mapToDouble(
-                            one -> isLearned(one) ? (double) counts.applyAsLong(one) : Double.NaN)
-                        .toArray())
+            .map(each ->
+                each.stream()
+                    .mapToDouble(
+                        one -> isLearned(one) ? (double) counts.applyAsLong(one) : Double.NaN)
+                    .toArray())
             .toList(),
         weeks,
         unit,

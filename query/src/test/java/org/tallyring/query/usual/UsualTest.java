@@ -35,10 +35,8 @@ class UsualTest {
   private static long[] counts(double perHour, double noise, double weeklyGrowth) {
     SiteTraffic site = new SiteTraffic(ZONE, noise, new Random(Seed.get()));
     return IntStream.range(0, 14 * WEEK)
-        .mapToLong(
-            hour ->
-                site.count(
-                    perHour * Math.pow(weeklyGrowth, (double) hour / WEEK), START + hour * HOUR))
+        .mapToLong(hour ->
+            site.count(perHour * Math.pow(weeklyGrowth, (double) hour / WEEK), START + hour * HOUR))
         .toArray();
   }
 

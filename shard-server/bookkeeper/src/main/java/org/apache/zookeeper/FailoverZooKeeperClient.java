@@ -61,7 +61,16 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
       boolean readOnly)
       throws IOException {
     firstSelector = new ServerSelector(hosts);
-    return new ClientCnxn(firstSelector, sessionTimeout, newSessionTimeout, config, events, socket, sessionId, password, readOnly);
+    return new ClientCnxn(
+        firstSelector,
+        sessionTimeout,
+        newSessionTimeout,
+        config,
+        events,
+        socket,
+        sessionId,
+        password,
+        readOnly);
   }
 
   /**

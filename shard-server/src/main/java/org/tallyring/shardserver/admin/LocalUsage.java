@@ -57,12 +57,11 @@ public final class LocalUsage {
             (id, engine) ->
                 measure.apply(
                     engine, held.find(id).map(RangeHandle::diskShares).orElseGet(DiskShares::new)))
-        .thenApply(
-            found -> {
-              GetUsageResponse.Builder part = status().addAllRangeIds(found.ranges());
-              sum.accept(part, found.responses());
-              return part.build();
-            });
+        .thenApply(found -> {
+          GetUsageResponse.Builder part = status().addAllRangeIds(found.ranges());
+          sum.accept(part, found.responses());
+          return part.build();
+        });
   }
 
   /** The heap and then the disk of each namespace. */
@@ -142,9 +141,8 @@ public final class LocalUsage {
         .setHeapBytes(memory.usedBytes())
         .setLimitBytes(memory.limitBytes());
     Map<String, Long> rejections = meters.rejections();
-    rejections.forEach(
-        (reason, count) ->
-            part.addRejectionsBuilder().setShard(shardId).setReason(reason).setIncrements(count));
+    rejections.forEach((reason, count) ->
+        part.addRejectionsBuilder().setShard(shardId).setReason(reason).setIncrements(count));
     return part;
   }
 }

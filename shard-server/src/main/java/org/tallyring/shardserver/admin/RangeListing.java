@@ -98,14 +98,13 @@ public final class RangeListing implements LoadSource {
   private CompletableFuture<List<RangeStatus>> remote(Member peer) {
     return peers
         .apply(peer)
-        .exceptionally(
-            failure -> {
-              log.warn(
-                  "{} at {}: cannot list ranges ({})",
-                  peer.getId(),
-                  peer.getAddress(),
-                  failure.toString());
-              return List.of();
-            });
+        .exceptionally(failure -> {
+          log.warn(
+              "{} at {}: cannot list ranges ({})",
+              peer.getId(),
+              peer.getAddress(),
+              failure.toString());
+          return List.of();
+        });
   }
 }

@@ -72,15 +72,13 @@ public final class StorageCalls {
     return Calls.mapStoreFailure(
             bookies
                 .list()
-                .thenCompose(
-                    all ->
-                        maintenance.update(
-                            stored -> ReplicaSetting.raised(stored, request.getReplicas(), all))))
-        .thenApply(
-            stored ->
-                UpdateClusterResponse.newBuilder()
-                    .setReplicas(ReplicaSetting.of(stored.value()))
-                    .build());
+                .thenCompose(all ->
+                    maintenance.update(
+                        stored -> ReplicaSetting.raised(stored, request.getReplicas(), all))))
+        .thenApply(stored ->
+            UpdateClusterResponse.newBuilder()
+                .setReplicas(ReplicaSetting.of(stored.value()))
+                .build());
   }
 
   public CompletableFuture<CountReplicasResponse> countReplicas() {
@@ -102,12 +100,11 @@ public final class StorageCalls {
 
   public CompletableFuture<UpgradeResponse> changeFormat(UnaryOperator<Maintenance> change) {
     return Calls.mapStoreFailure(maintenance.update(change))
-        .thenApply(
-            stored ->
-                UpgradeResponse.newBuilder()
-                    .setStorageFormat(FormatSwitch.formatOf(stored.value()))
-                    .setNewestFormat(StorageFormat.LATEST)
-                    .build());
+        .thenApply(stored ->
+            UpgradeResponse.newBuilder()
+                .setStorageFormat(FormatSwitch.formatOf(stored.value()))
+                .setNewestFormat(StorageFormat.LATEST)
+                .build());
   }
 
   public CompletableFuture<RecordTaskSuccessResponse> recordSuccess(
@@ -120,11 +117,8 @@ public final class StorageCalls {
           "TASK_BACKUP or TASK_VERIFY");
     }
     return Calls.mapStoreFailure(
-            maintenance.update(
-                stored ->
-                    stored.toBuilder()
-                        .putLastMillis(request.getTaskValue(), clock.millis())
-                        .build()))
+            maintenance.update(stored ->
+                stored.toBuilder().putLastMillis(request.getTaskValue(), clock.millis()).build()))
         .thenApply(stored -> RecordTaskSuccessResponse.getDefaultInstance());
   }
 }

@@ -30,19 +30,17 @@ public record TimeRepairs(
     RepairTimeRequest local = request.toBuilder().setLocalOnly(true).build();
     return merged(
             view.members().values().stream()
-                .map(
-                    shard ->
-                        peers.call(
-                            shard, AdminServiceGrpc.getRepairTimeMethod(), local, TIMEOUT_SECONDS)))
-        .thenApply(
-            all -> {
-              for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
-                if (!all.containsAheadMillis(rangeId)) {
-                  throw RangeOwners.unavailable(rangeId);
-                }
-              }
-              return all;
-            });
+                .map(shard ->
+                    peers.call(
+                        shard, AdminServiceGrpc.getRepairTimeMethod(), local, TIMEOUT_SECONDS)))
+        .thenApply(all -> {
+          for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
+            if (!all.containsAheadMillis(rangeId)) {
+              throw RangeOwners.unavailable(rangeId);
+            }
+          }
+          return all;
+        });
   }
 
   private CompletableFuture<RepairTimeResponse> here(boolean dryRun) {

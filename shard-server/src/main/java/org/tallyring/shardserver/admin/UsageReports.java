@@ -112,26 +112,25 @@ public final class UsageReports {
     largest.forEach(each -> request.addNamespaces(each.getNamespace()));
 
     return collect(responders(totals), request)
-        .thenApply(
-            report -> {
-              List<KindUsage> kinds = UsageSums.kinds(report.getKindsList().stream());
-              Set<Integer> included = new TreeSet<>(report.getRangeIdsList());
-              included.retainAll(Set.copyOf(totals.getRangeIdsList()));
-              Set<String> missing = new TreeSet<>(watch.view().members().keySet());
-              watch.view().ranges().forEach(range -> missing.add(range.getOwner()));
-              missing.remove("");
-              missing.removeAll(responders(report));
+        .thenApply(report -> {
+          List<KindUsage> kinds = UsageSums.kinds(report.getKindsList().stream());
+          Set<Integer> included = new TreeSet<>(report.getRangeIdsList());
+          included.retainAll(Set.copyOf(totals.getRangeIdsList()));
+          Set<String> missing = new TreeSet<>(watch.view().members().keySet());
+          watch.view().ranges().forEach(range -> missing.add(range.getOwner()));
+          missing.remove("");
+          missing.removeAll(responders(report));
 
-              return report
-                  .clearKinds()
-                  .clearRangeIds()
-                  .addAllKinds(kinds)
-                  .addAllNamespaces(largest)
-                  .setNamespacesOmitted(all.size() - largest.size())
-                  .addAllMissingShards(missing)
-                  .setRangesTotal(watch.view().ranges().size())
-                  .setRangesIncluded(included.size());
-            });
+          return report
+              .clearKinds()
+              .clearRangeIds()
+              .addAllKinds(kinds)
+              .addAllNamespaces(largest)
+              .setNamespacesOmitted(all.size() - largest.size())
+              .addAllMissingShards(missing)
+              .setRangesTotal(watch.view().ranges().size())
+              .setRangesIncluded(included.size());
+        });
   }
 
   private static Set<String> responders(GetUsageResponse.Builder parts) {
@@ -169,12 +168,10 @@ public final class UsageReports {
     }
     return bookies
         .list()
-        .thenCompose(
-            all ->
-                bookies
-                    .disks(all)
-                    .thenApply(
-                        disks -> Lists.transform(all, bookie -> usage(bookie.getId(), disks))))
+        .thenCompose(all ->
+            bookies
+                .disks(all)
+                .thenApply(disks -> Lists.transform(all, bookie -> usage(bookie.getId(), disks))))
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .handle(
             (disks, failure) -> storage.addAllDisks(failure == null ? disks : List.of()).build());

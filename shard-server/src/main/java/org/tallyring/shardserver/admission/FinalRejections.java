@@ -88,14 +88,13 @@ final class FinalRejections {
     if (!submission.batch().rejectionIsFinal() || submission.sessionId().isEmpty()) {
       return submission;
     }
-    return submission.replyingTo(
-        response -> {
-          if (response.getInvalidRowsCount() > 0) {
-            reject(submission, withIncrements(response, submission.batch()));
-          } else {
-            submission.reply().accept(response);
-          }
-        });
+    return submission.replyingTo(response -> {
+      if (response.getInvalidRowsCount() > 0) {
+        reject(submission, withIncrements(response, submission.batch()));
+      } else {
+        submission.reply().accept(response);
+      }
+    });
   }
 
   /** Names the rejected increments of a request, because a retry may put them in other rows. */
@@ -138,16 +137,15 @@ final class FinalRejections {
     var unused =
         pipeline
             .enqueue(JournalEntry.newBuilder().setBatchRejected(rejection).build())
-            .whenComplete(
-                (applied, failure) -> {
-                  inFlight.remove(attempt);
-                  outcome.complete(
-                      failure == null
-                          ? response
-                          : BatchResponses.inDoubt(
-                                  "ownership was lost before the rejection was durable")
-                              .build());
-                });
+            .whenComplete((applied, failure) -> {
+              inFlight.remove(attempt);
+              outcome.complete(
+                  failure == null
+                      ? response
+                      : BatchResponses.inDoubt(
+                              "ownership was lost before the rejection was durable")
+                          .build());
+            });
   }
 
   private static RecordStreamResponse decode(ByteString stored) {

@@ -171,13 +171,12 @@ final class MemoryRejections {
     boolean hasEventIds = usage.stream().anyMatch(each -> each.kind() == StateKind.EVENT_IDS);
     return usage.stream()
         .max(Comparator.comparingLong(StateUsage::heapBytes))
-        .map(
-            most ->
-                ", mainly for "
-                    + most.kind().text()
-                    + (most.metric().isEmpty() ? "" : " of metric " + most.metric())
-                    + ". "
-                    + remedy(most, hasEventIds))
+        .map(most ->
+            ", mainly for "
+                + most.kind().text()
+                + (most.metric().isEmpty() ? "" : " of metric " + most.metric())
+                + ". "
+                + remedy(most, hasEventIds))
         .orElse("");
   }
 

@@ -86,14 +86,13 @@ final class MinimumCheck implements Check {
   private boolean surelyPasses(MinimumSimulation simulation, Map<Counter, Long> decrements) {
     return decrements.entrySet().stream()
         .filter(each -> each.getValue() < 0)
-        .allMatch(
-            each ->
-                !controlInFlight
-                    && simulation.covers(
-                        each.getKey(),
-                        LongMath.saturatedAdd(
-                            each.getValue(),
-                            counters.getOrDefault(each.getKey(), NOTHING).decrements())));
+        .allMatch(each ->
+            !controlInFlight
+                && simulation.covers(
+                    each.getKey(),
+                    LongMath.saturatedAdd(
+                        each.getValue(),
+                        counters.getOrDefault(each.getKey(), NOTHING).decrements())));
   }
 
   /** Whether something in flight may change the result of {@link MinimumSimulation#violations}. */
@@ -121,9 +120,8 @@ final class MinimumCheck implements Check {
   private void release(Candidate batch) {
     Map<Counter, Long> decrements = batches.isEmpty() ? null : batches.remove(batch);
     if (decrements != null) {
-      decrements.forEach(
-          (counter, sum) ->
-              counters.computeIfPresent(counter, (same, inFlight) -> inFlight.minus(sum)));
+      decrements.forEach((counter, sum) ->
+          counters.computeIfPresent(counter, (same, inFlight) -> inFlight.minus(sum)));
     }
   }
 

@@ -96,11 +96,10 @@ public record Submission(
 
   /** The same submission, with a step that runs before the response is sent. */
   public Submission beforeResponse(Runnable step) {
-    return replyingTo(
-        response -> {
-          step.run();
-          reply.accept(response);
-        });
+    return replyingTo(response -> {
+      step.run();
+      reply.accept(response);
+    });
   }
 
   public void respond(RecordStreamResponse.Builder response) {

@@ -75,11 +75,10 @@ public final class Alerts implements AutoCloseable {
 
   /** Starts and stops deliveries to match the range owners and webhooks in a view. */
   public void follow(ClusterView newView) {
-    run(
-        () -> {
-          view = newView;
-          reconcile();
-        });
+    run(() -> {
+      view = newView;
+      reconcile();
+    });
   }
 
   private void run(Runnable step) {
@@ -148,18 +147,16 @@ public final class Alerts implements AutoCloseable {
       loadingKey = true;
       store
           .signingKey()
-          .whenComplete(
-              (key, failure) ->
-                  run(
-                      () -> {
-                        loadingKey = false;
-                        if (failure == null) {
-                          signingKey = key;
-                          reconcile();
-                        } else {
-                          executor.schedule(this::reconcile, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-                        }
-                      }));
+          .whenComplete((key, failure) ->
+              run(() -> {
+                loadingKey = false;
+                if (failure == null) {
+                  signingKey = key;
+                  reconcile();
+                } else {
+                  executor.schedule(this::reconcile, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                }
+              }));
     }
   }
 
@@ -188,12 +185,11 @@ public final class Alerts implements AutoCloseable {
 
   @Override
   public void close() {
-    run(
-        () -> {
-          closed = true;
-          served.values().forEach(range -> range.webhooks.close());
-          served.clear();
-          sender.close();
-        });
+    run(() -> {
+      closed = true;
+      served.values().forEach(range -> range.webhooks.close());
+      served.clear();
+      sender.close();
+    });
   }
 }

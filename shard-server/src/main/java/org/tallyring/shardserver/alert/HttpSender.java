@@ -57,23 +57,22 @@ final class HttpSender implements WebhookSender, AutoCloseable {
     URI address = URI.create(target.webhook().getUrl());
     return CompletableFuture.runAsync(() -> requireAllowedTarget(address), threads)
         .thenCompose(allowed -> exchange(request(address, target, message)))
-        .handle(
-            (response, failure) -> {
-              if (failure != null) {
-                throw new DeliveryException(reason(Errors.unwrap(failure)));
-              }
-              if (response.statusCode() == GONE) {
-                throw new DeliveryException(
-                    "status 410: delivery is suspended until the webhook is set again",
-                    Duration.ZERO,
-                    true);
-              }
-              if (response.statusCode() < 200 || response.statusCode() > 299) {
-                throw new DeliveryException(
-                    "status " + response.statusCode(), retryAfter(response), false);
-              }
-              return null;
-            });
+        .handle((response, failure) -> {
+          if (failure != null) {
+            throw new DeliveryException(reason(Errors.unwrap(failure)));
+          }
+          if (response.statusCode() == GONE) {
+            throw new DeliveryException(
+                "status 410: delivery is suspended until the webhook is set again",
+                Duration.ZERO,
+                true);
+          }
+          if (response.statusCode() < 200 || response.statusCode() > 299) {
+            throw new DeliveryException(
+                "status " + response.statusCode(), retryAfter(response), false);
+          }
+          return null;
+        });
   }
 
   /**
@@ -90,22 +89,19 @@ final class HttpSender implements WebhookSender, AutoCloseable {
               return HttpResponse.BodySubscribers.discarding();
             });
     var unused =
-        fullResponse.whenComplete(
-            (response, failure) -> {
-              if (failure != null) {
-                head.completeExceptionally(failure);
-              }
-            });
-    return head.thenCompose(
-        info ->
-            fullResponse
-                .copy()
-                .orTimeout(BODY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .handle(
-                    (response, failure) -> {
-                      fullResponse.cancel(true);
-                      return info;
-                    }));
+        fullResponse.whenComplete((response, failure) -> {
+          if (failure != null) {
+            head.completeExceptionally(failure);
+          }
+        });
+    return head.thenCompose(info ->
+        fullResponse
+            .copy()
+            .orTimeout(BODY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .handle((response, failure) -> {
+              fullResponse.cancel(true);
+              return info;
+            }));
   }
 
   private Duration retryAfter(ResponseInfo response) {

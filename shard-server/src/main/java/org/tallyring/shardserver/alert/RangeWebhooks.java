@@ -134,18 +134,17 @@ final class RangeWebhooks {
     var unused =
         CompletableFuture.completedFuture(call)
             .thenCompose(Supplier::get)
-            .whenComplete(
-                (result, failure) -> {
-                  Throwable cause = failure == null ? null : Errors.unwrap(failure);
-                  if (cause != null
-                      && !(cause instanceof CoordinationException
-                          || cause instanceof ConflictException
-                          || cause instanceof StatusRuntimeException)) {
-                    log.error(
-                        "range {}: the delivery of webhooks has failed; retrying", rangeId, cause);
-                  }
-                  executor.execute(() -> next.accept(result));
-                });
+            .whenComplete((result, failure) -> {
+              Throwable cause = failure == null ? null : Errors.unwrap(failure);
+              if (cause != null
+                  && !(cause instanceof CoordinationException
+                      || cause instanceof ConflictException
+                      || cause instanceof StatusRuntimeException)) {
+                log.error(
+                    "range {}: the delivery of webhooks has failed; retrying", rangeId, cause);
+              }
+              executor.execute(() -> next.accept(result));
+            });
   }
 
   private void resume(Versioned<RangeDeliveries> read) {

@@ -79,22 +79,21 @@ public final class WebhookGateway implements WebhookSender, AutoCloseable {
   public CompletableFuture<Void> send(WebhookTarget target, WebhookMessage message) {
     return sender()
         .send(target, message)
-        .whenComplete(
-            (accepted, failure) -> {
-              if (failure != null
-                  && Errors.unwrap(failure) instanceof DeliveryException rejection
-                  && rejection.retryAfter().toMillis() > 0) {
-                PauseWebhookRequest pause =
-                    PauseWebhookRequest.newBuilder()
-                        .setNamespaceUid(target.originUid())
-                        .setWebhook(target.webhook().getName())
-                        .setRevision(target.webhook().getRevision())
-                        .setMillis(rejection.retryAfter().toMillis())
-                        .build();
-                pause(pause);
-                otherShards.accept(pause);
-              }
-            });
+        .whenComplete((accepted, failure) -> {
+          if (failure != null
+              && Errors.unwrap(failure) instanceof DeliveryException rejection
+              && rejection.retryAfter().toMillis() > 0) {
+            PauseWebhookRequest pause =
+                PauseWebhookRequest.newBuilder()
+                    .setNamespaceUid(target.originUid())
+                    .setWebhook(target.webhook().getName())
+                    .setRevision(target.webhook().getRevision())
+                    .setMillis(rejection.retryAfter().toMillis())
+                    .build();
+            pause(pause);
+            otherShards.accept(pause);
+          }
+        });
   }
 
   /** Holds back the messages to a webhook. */

@@ -49,18 +49,17 @@ public final class WebhookVersions {
   /** Clears the server-managed fields, leaving those that users set. */
   public static List<Webhook> userFields(List<Webhook> webhooks) {
     return webhooks.stream()
-        .map(
-            webhook ->
-                webhook.toBuilder()
-                    .clearSecretNumber()
-                    .clearEncryptedSecret()
-                    .clearEncryptedPreviousSecret()
-                    .clearSinceMillis()
-                    .clearIdSalt()
-                    .clearOriginUid()
-                    .clearPreviousSecretUntilMillis()
-                    .clearRevision()
-                    .build())
+        .map(webhook ->
+            webhook.toBuilder()
+                .clearSecretNumber()
+                .clearEncryptedSecret()
+                .clearEncryptedPreviousSecret()
+                .clearSinceMillis()
+                .clearIdSalt()
+                .clearOriginUid()
+                .clearPreviousSecretUntilMillis()
+                .clearRevision()
+                .build())
         .toList();
   }
 
@@ -69,11 +68,10 @@ public final class WebhookVersions {
    */
   public static List<Webhook> restoredInPlace(NamespaceDefinition current) {
     return current.getWebhooksList().stream()
-        .map(
-            webhook ->
-                webhook.toBuilder()
-                    .setOriginUid(WebhookSecret.originUid(current.getUid(), webhook))
-                    .build())
+        .map(webhook ->
+            webhook.toBuilder()
+                .setOriginUid(WebhookSecret.originUid(current.getUid(), webhook))
+                .build())
         .toList();
   }
 

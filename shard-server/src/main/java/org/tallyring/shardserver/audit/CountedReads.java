@@ -92,17 +92,15 @@ public final class CountedReads {
     return (request.getMetric().isEmpty()
             ? namespaces.find(request.getNamespace(), List.of())
             : namespaces.findWithMetric(request.getNamespace(), request.getMetric()))
-        .thenCompose(
-            namespace ->
-                atOwner(
-                    shard
-                        .table()
-                        .rangeOf(
-                            new KeyHash(namespace.getName()).hash(request.getKey().toByteArray())),
-                    request.getLocalOnly(),
-                    owner -> owner.listIncrements(request.toBuilder().setLocalOnly(true).build()),
-                    (range, journal) ->
-                        limited(new KeyIncrements(request, namespace, journal, signer))));
+        .thenCompose(namespace ->
+            atOwner(
+                shard
+                    .table()
+                    .rangeOf(new KeyHash(namespace.getName()).hash(request.getKey().toByteArray())),
+                request.getLocalOnly(),
+                owner -> owner.listIncrements(request.toBuilder().setLocalOnly(true).build()),
+                (range, journal) ->
+                    limited(new KeyIncrements(request, namespace, journal, signer))));
   }
 
   private ListIncrementsResponse limited(KeyIncrements increments) {

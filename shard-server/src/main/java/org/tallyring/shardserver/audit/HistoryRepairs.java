@@ -63,15 +63,14 @@ public final class HistoryRepairs {
     if (assigned != null && assigned.getId().equals(shardId)) {
       // Without a handler, a message to a caller that has cancelled would throw.
       call.setOnCancelHandler(() -> {});
-      executor.execute(
-          () -> {
-            try {
-              run(request, call);
-              call.onCompleted();
-            } catch (RuntimeException e) {
-              call.onError(Calls.toStatus(e));
-            }
-          });
+      executor.execute(() -> {
+        try {
+          run(request, call);
+          call.onCompleted();
+        } catch (RuntimeException e) {
+          call.onError(Calls.toStatus(e));
+        }
+      });
     } else if (assigned == null || request.getLocalOnly()) {
       throw RangeOwners.unavailable(rangeId);
     } else {

@@ -222,10 +222,8 @@ final class LogFeed {
     return switch (entry.getContentCase()) {
       case BATCHES ->
           entry.getBatches().getBatchesList().stream()
-                  .filter(
-                      batch ->
-                          isNamed(
-                              AuditMessages.columns(batch).getNamespace(), batch.getNamespaceUid()))
+                  .filter(batch ->
+                      isNamed(AuditMessages.columns(batch).getNamespace(), batch.getNamespaceUid()))
                   .count()
               > 0;
       case NAMESPACE_DEFINED ->

@@ -72,23 +72,19 @@ public final class RangeVerifications {
       byOwner.computeIfAbsent(owner.getId(), id -> new TreeSet<>()).add(rangeId);
       addresses.put(owner.getId(), owner.getAddress());
     }
-    byOwner.forEach(
-        (owner, owned) -> {
-          if (owner.isEmpty()) {
-            owned.forEach(rangeId -> sink.problem(rangeId, owner, "no shard is serving the range"));
-          } else if (owner.equals(shardId)) {
-            new Local(owned, sink).next();
-          } else {
-            peers
-                .adminStreams(addresses.getOrDefault(owner, ""))
-                .verifyRanges(
-                    VerifyRangesRequest.newBuilder()
-                        .addAllRangeIds(owned)
-                        .setLocalOnly(true)
-                        .build(),
-                    new Remote(owner, owned, sink));
-          }
-        });
+    byOwner.forEach((owner, owned) -> {
+      if (owner.isEmpty()) {
+        owned.forEach(rangeId -> sink.problem(rangeId, owner, "no shard is serving the range"));
+      } else if (owner.equals(shardId)) {
+        new Local(owned, sink).next();
+      } else {
+        peers
+            .adminStreams(addresses.getOrDefault(owner, ""))
+            .verifyRanges(
+                VerifyRangesRequest.newBuilder().addAllRangeIds(owned).setLocalOnly(true).build(),
+                new Remote(owner, owned, sink));
+      }
+    });
   }
 
   private static Set<Integer> wanted(List<Integer> requested, int rangeCount) {

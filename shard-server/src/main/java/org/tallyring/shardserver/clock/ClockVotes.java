@@ -40,11 +40,10 @@ final class ClockVotes {
     LongStream others =
         peers.stream()
             .map(votes::get)
-            .mapToLong(
-                vote ->
-                    vote == null || monotonicMillis - vote.atMillis > MAX_AGE_MILLIS
-                        ? current
-                        : vote.offset);
+            .mapToLong(vote ->
+                vote == null || monotonicMillis - vote.atMillis > MAX_AGE_MILLIS
+                    ? current
+                    : vote.offset);
     long[] all = LongStream.concat(LongStream.of(own), others).sorted().toArray();
     long low = all[(all.length - 1) / 2];
     long high = all[all.length / 2];

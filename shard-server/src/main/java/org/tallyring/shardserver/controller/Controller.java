@@ -330,14 +330,12 @@ public final class Controller implements Rebalancer, AutoCloseable {
     loads
         .measure()
         .exceptionally(failure -> Optional.empty())
-        .thenAccept(
-            measured ->
-                run(
-                    () ->
-                        Tasks.run(
-                            () -> rebalance(measured, dryRun, result),
-                            result::completeExceptionally),
-                    0));
+        .thenAccept(measured ->
+            run(
+                () ->
+                    Tasks.run(
+                        () -> rebalance(measured, dryRun, result), result::completeExceptionally),
+                0));
     return result;
   }
 
@@ -358,15 +356,14 @@ public final class Controller implements Rebalancer, AutoCloseable {
         dryRun || step.moves().isEmpty()
             ? CompletableFuture.completedFuture(null)
             : write(input, step, plan.moves().size() - step.moves().size());
-    stored.whenComplete(
-        (done, failure) -> {
-          if (failure == null) {
-            List<Decision> decisions = input.view().assignment().value().getDecisionsList();
-            result.complete(new Rebalancing(step, input.moving().size(), byLoad, decisions));
-          } else {
-            result.completeExceptionally(notReadyError());
-          }
-        });
+    stored.whenComplete((done, failure) -> {
+      if (failure == null) {
+        List<Decision> decisions = input.view().assignment().value().getDecisionsList();
+        result.complete(new Rebalancing(step, input.moving().size(), byLoad, decisions));
+      } else {
+        result.completeExceptionally(notReadyError());
+      }
+    });
   }
 
   private RuntimeException notReadyError() {

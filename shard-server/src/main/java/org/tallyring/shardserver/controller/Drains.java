@@ -87,18 +87,17 @@ public final class Drains {
     return coordination
         .assignment()
         .read()
-        .thenCompose(
-            stored -> {
-              ClusterView view = coordination.watch().view().withAssignment(stored);
-              Member shard = view.members().get(shardId);
-              if (shard == null) {
-                throw Errors.of(
-                    Code.NOT_FOUND,
-                    ErrorReason.ERROR_REASON_SHARD_NOT_FOUND,
-                    "shard " + shardId + " is not live. Live shards: " + view.members().keySet());
-              }
-              return change.apply(shard, view);
-            })
+        .thenCompose(stored -> {
+          ClusterView view = coordination.watch().view().withAssignment(stored);
+          Member shard = view.members().get(shardId);
+          if (shard == null) {
+            throw Errors.of(
+                Code.NOT_FOUND,
+                ErrorReason.ERROR_REASON_SHARD_NOT_FOUND,
+                "shard " + shardId + " is not live. Live shards: " + view.members().keySet());
+          }
+          return change.apply(shard, view);
+        })
         .exceptionallyCompose(ConflictException.recover(() -> change(shardId, change)));
   }
 

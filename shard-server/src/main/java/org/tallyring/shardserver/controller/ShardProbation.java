@@ -88,29 +88,27 @@ public final class ShardProbation {
     long now = nanos.getAsLong();
     followOwners(view);
     SortedMap<String, Integer> held = new TreeMap<>();
-    histories.forEach(
-        (id, history) -> {
-          Member member = view.members().get(id);
-          history.failedAt.removeIf(at -> now - at > RECENT_NANOS);
-          if (history.serves && (member == null || history.lostSession) && !owners.contains(id)) {
-            history.lostSession = false;
-            history.serves = false;
-            history.waits = true;
-            history.failedAt.add(now);
-          }
-          if (member == null) {
-            history.soundSince = null;
-          } else if (history.waits && isPending(history, member, view, now)) {
-            held.put(id, Math.max(1, history.failedAt.size()));
-          }
-        });
+    histories.forEach((id, history) -> {
+      Member member = view.members().get(id);
+      history.failedAt.removeIf(at -> now - at > RECENT_NANOS);
+      if (history.serves && (member == null || history.lostSession) && !owners.contains(id)) {
+        history.lostSession = false;
+        history.serves = false;
+        history.waits = true;
+        history.failedAt.add(now);
+      }
+      if (member == null) {
+        history.soundSince = null;
+      } else if (history.waits && isPending(history, member, view, now)) {
+        held.put(id, Math.max(1, history.failedAt.size()));
+      }
+    });
     histories
         .entrySet()
-        .removeIf(
-            each ->
-                !each.getValue().serves
-                    && each.getValue().failedAt.isEmpty()
-                    && !view.registered().containsKey(each.getKey()));
+        .removeIf(each ->
+            !each.getValue().serves
+                && each.getValue().failedAt.isEmpty()
+                && !view.registered().containsKey(each.getKey()));
     return held.isEmpty() || canSpare(held.keySet(), view) ? held : new TreeMap<>();
   }
 

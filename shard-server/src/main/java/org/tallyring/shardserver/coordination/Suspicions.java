@@ -46,9 +46,8 @@ public final class Suspicions {
   public static List<Member> monitoredBy(String shardId, SortedMap<String, Member> registered) {
     Suspicions all = new Suspicions(registered.values());
     return IntStream.range(0, all.ring.size())
-        .filter(
-            index ->
-                all.monitors(index).stream().anyMatch(monitor -> monitor.getId().equals(shardId)))
+        .filter(index ->
+            all.monitors(index).stream().anyMatch(monitor -> monitor.getId().equals(shardId)))
         .mapToObj(all.ring::get)
         .toList();
   }

@@ -57,26 +57,24 @@ public final class RangeCorrections {
             ? found
             : found
                 .exceptionally(unreadable -> null)
-                .thenCompose(
-                    before ->
-                        range.append(
-                            entry,
-                            engine ->
-                                before != null && before.count() > engine.lastDeleted().count()
-                                    ? before
-                                    : engine.lastDeleted()));
-    return result.thenApply(
-        matches -> {
-          if (matches == null) {
-            throw RangeOwners.unavailable(rangeId);
-          }
-          return DeleteRangeKeysResponse.newBuilder()
-              .setDeleted(
-                  DeleteKeysResponse.newBuilder()
-                      .setKeys(matches.count())
-                      .addAllExamples(matches.examples()))
-              .build();
-        });
+                .thenCompose(before ->
+                    range.append(
+                        entry,
+                        engine ->
+                            before != null && before.count() > engine.lastDeleted().count()
+                                ? before
+                                : engine.lastDeleted()));
+    return result.thenApply(matches -> {
+      if (matches == null) {
+        throw RangeOwners.unavailable(rangeId);
+      }
+      return DeleteRangeKeysResponse.newBuilder()
+          .setDeleted(
+              DeleteKeysResponse.newBuilder()
+                  .setKeys(matches.count())
+                  .addAllExamples(matches.examples()))
+          .build();
+    });
   }
 
   /** Journals and applies one range's part of the reset of a source. */
@@ -88,10 +86,9 @@ public final class RangeCorrections {
         engine -> engine.reads().countedRows(request.getReset());
     CompletableFuture<@Nullable List<CountedRows>> result =
         request.getDryRun() ? range.read(positions) : range.append(entry, positions);
-    return result.thenApply(
-        remaining ->
-            ResetRangeSourceResponse.newBuilder()
-                .addAllPositions(RangeOwners.served(rangeId, remaining))
-                .build());
+    return result.thenApply(remaining ->
+        ResetRangeSourceResponse.newBuilder()
+            .addAllPositions(RangeOwners.served(rangeId, remaining))
+            .build());
   }
 }

@@ -31,12 +31,11 @@ public final class BookieDisks {
       writable.put(bookie, reports.getOrDefault(bookie, writable.getOrDefault(bookie, UNKNOWN)));
     }
     full.retainAll(bookies);
-    writable.forEach(
-        (bookie, disk) -> {
-          if (disk.isFull(full.remove(bookie))) {
-            full.add(bookie);
-          }
-        });
+    writable.forEach((bookie, disk) -> {
+      if (disk.isFull(full.remove(bookie))) {
+        full.add(bookie);
+      }
+    });
   }
 
   /** The number of writable bookies that have more than their reserve free. */

@@ -93,14 +93,13 @@ final class EventWatch {
 
   /** Fails the watch if a step throws, so that a bug does not leave the watcher waiting forever. */
   private void run(Runnable step) {
-    executor.execute(
-        () -> {
-          try {
-            step.run();
-          } catch (RuntimeException | Error e) {
-            failNow(Calls.toStatus(e));
-          }
-        });
+    executor.execute(() -> {
+      try {
+        step.run();
+      } catch (RuntimeException | Error e) {
+        failNow(Calls.toStatus(e));
+      }
+    });
   }
 
   /** Reopens streams to match the range owners in a view. */
@@ -109,17 +108,13 @@ final class EventWatch {
     for (int rangeId = 0; rangeId < rangeCount; rangeId++) {
       int id = rangeId;
       RangeOwners.serving(view, id)
-          .ifPresent(
-              owner ->
-                  byAddress
-                      .computeIfAbsent(owner.getAddress(), address -> new TreeSet<>())
-                      .add(id));
+          .ifPresent(owner ->
+              byAddress.computeIfAbsent(owner.getAddress(), address -> new TreeSet<>()).add(id));
     }
-    run(
-        () -> {
-          owned = byAddress;
-          reconcile();
-        });
+    run(() -> {
+      owned = byAddress;
+      reconcile();
+    });
   }
 
   /** Ends the watch with an error. */
@@ -151,20 +146,18 @@ final class EventWatch {
     }
     streams
         .values()
-        .removeIf(
-            stream -> {
-              boolean stale = !stream.ranges.equals(owned.get(stream.address));
-              if (stale) {
-                stream.cancel();
-              }
-              return stale;
-            });
-    owned.forEach(
-        (address, ranges) -> {
-          if (!streams.containsKey(address)) {
-            open(address, ranges);
+        .removeIf(stream -> {
+          boolean stale = !stream.ranges.equals(owned.get(stream.address));
+          if (stale) {
+            stream.cancel();
           }
+          return stale;
         });
+    owned.forEach((address, ranges) -> {
+      if (!streams.containsKey(address)) {
+        open(address, ranges);
+      }
+    });
   }
 
   private void open(String address, Set<Integer> ranges) {
@@ -193,11 +186,10 @@ final class EventWatch {
       reopening = true;
       executor.schedule(
           () ->
-              run(
-                  () -> {
-                    reopening = false;
-                    reconcile();
-                  }),
+              run(() -> {
+                reopening = false;
+                reconcile();
+              }),
           REOPEN_MILLIS,
           TimeUnit.MILLISECONDS);
     }
@@ -261,11 +253,10 @@ final class EventWatch {
 
     @Override
     public void onNext(WatchRangeEventsResponse message) {
-      run(
-          () -> {
-            buffered = message;
-            flush();
-          });
+      run(() -> {
+        buffered = message;
+        flush();
+      });
     }
 
     void flush() {

@@ -81,26 +81,24 @@ public final class RangeEventFeed {
     /** Called on the range's loop. */
     private void wake() {
       if (wakeScheduled.compareAndSet(false, true)) {
-        run(
-            () -> {
-              wakeScheduled.set(false);
-              enqueue(this);
-              pump();
-            });
+        run(() -> {
+          wakeScheduled.set(false);
+          enqueue(this);
+          pump();
+        });
       }
     }
   }
 
   /** Fails the feed if a step throws, so that a bug does not leave the watcher waiting forever. */
   private void run(Runnable step) {
-    executor.execute(
-        () -> {
-          try {
-            step.run();
-          } catch (RuntimeException | Error e) {
-            fail(Calls.toStatus(e));
-          }
-        });
+    executor.execute(() -> {
+      try {
+        step.run();
+      } catch (RuntimeException | Error e) {
+        fail(Calls.toStatus(e));
+      }
+    });
   }
 
   /** Starts the feed. Must be called from the gRPC method, before it returns. */

@@ -30,12 +30,11 @@ public final class ResumeToken {
     long base = Collections.min(positions.values());
     int width = Long.SIZE - Long.numberOfLeadingZeros(Collections.max(positions.values()) - base);
     BitSet offsets = new BitSet();
-    positions.forEach(
-        (rangeId, number) -> {
-          for (int bit = 0; bit < width; bit++) {
-            offsets.set(rangeId * width + bit, (((number - base) >>> bit) & 1) != 0);
-          }
-        });
+    positions.forEach((rangeId, number) -> {
+      for (int bit = 0; bit < width; bit++) {
+        offsets.set(rangeId * width + bit, (((number - base) >>> bit) & 1) != 0);
+      }
+    });
     return encode(
         EventPositions.newBuilder()
             .setCluster(cluster)

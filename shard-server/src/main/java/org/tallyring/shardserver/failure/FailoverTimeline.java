@@ -50,14 +50,13 @@ final class FailoverTimeline {
   Optional<String> follow(
       long now, Map<String, Long> votes, SessionState session, ClusterView view) {
     if (failing == null) {
-      votes.forEach(
-          (id, at) -> {
-            if (view.rangesOwnedOrAssigned(id) > 0) {
-              failing = id;
-              respondedAt = at;
-              reachedMillis.clear();
-            }
-          });
+      votes.forEach((id, at) -> {
+        if (view.rangesOwnedOrAssigned(id) > 0) {
+          failing = id;
+          respondedAt = at;
+          reachedMillis.clear();
+        }
+      });
     }
     String shard = failing;
     if (shard == null) {

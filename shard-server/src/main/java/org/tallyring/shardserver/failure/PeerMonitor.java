@@ -200,17 +200,15 @@ public final class PeerMonitor implements AutoCloseable {
     long sentAt = environment.nanos();
     return calls
         .heartbeat(member)
-        .thenAccept(
-            response -> {
-              Duration roundTrip = Duration.ofNanos(environment.nanos() - sentAt);
-              coordinationLosses.responded(
-                  member.getIncarnation(), response.getLacksCoordination());
-              if (roundTrip.compareTo(MAX_ROUND_TRIP) <= 0) {
-                environment
-                    .clock()
-                    .vote(member.getId(), response.getNowMillis() + roundTrip.toMillis() / 2);
-              }
-            });
+        .thenAccept(response -> {
+          Duration roundTrip = Duration.ofNanos(environment.nanos() - sentAt);
+          coordinationLosses.responded(member.getIncarnation(), response.getLacksCoordination());
+          if (roundTrip.compareTo(MAX_ROUND_TRIP) <= 0) {
+            environment
+                .clock()
+                .vote(member.getId(), response.getNowMillis() + roundTrip.toMillis() / 2);
+          }
+        });
   }
 
   /** Probes the links without heartbeats in turn. Aggregators and bookies use them too. */

@@ -50,14 +50,13 @@ final class DirectCalls {
    */
   Handler<RecordRequest, RecordResponse> write(
       BiFunction<RecordRequest, Sender, CompletableFuture<RecordResponse>> recorder) {
-    return limited(
-        (request, deadline, cancelled) ->
-            CompletableFuture.completedFuture(request)
-                .thenComposeAsync(
-                    same -> recorder.apply(request, new Sender(deadline, cancelled)),
-                    request.getIncrementsCount() > CounterEndpoint.MAX_INLINE_INCREMENTS
-                        ? executor
-                        : start -> enqueue(new Write(request.getSerializedSize(), start))));
+    return limited((request, deadline, cancelled) ->
+        CompletableFuture.completedFuture(request)
+            .thenComposeAsync(
+                same -> recorder.apply(request, new Sender(deadline, cancelled)),
+                request.getIncrementsCount() > CounterEndpoint.MAX_INLINE_INCREMENTS
+                    ? executor
+                    : start -> enqueue(new Write(request.getSerializedSize(), start))));
   }
 
   static <Q extends MessageLite, R> Handler<Q, R> lookup(Function<Q, CompletableFuture<R>> reader) {
@@ -65,11 +64,10 @@ final class DirectCalls {
   }
 
   private static <Q extends MessageLite, R> Handler<Q, R> limited(Handler<Q, R> handler) {
-    return internal(
-        (request, deadline, cancelled) -> {
-          ErrorInterceptor.checkSize(request);
-          return handler.start(request, deadline, cancelled);
-        });
+    return internal((request, deadline, cancelled) -> {
+      ErrorInterceptor.checkSize(request);
+      return handler.start(request, deadline, cancelled);
+    });
   }
 
   /** A call between servers, which is exempt from the limits. */
@@ -77,15 +75,14 @@ final class DirectCalls {
     return (request, deadline, cancelled) ->
         CompletableFuture.completedFuture(request)
             .thenCompose(same -> handler.start(request, deadline, cancelled))
-            .exceptionally(
-                failure -> {
-                  throw Errors.unwrap(failure) instanceof RejectedExecutionException
-                      ? Errors.of(
-                          Status.Code.UNAVAILABLE,
-                          ErrorReason.ERROR_REASON_NOT_READY,
-                          "the shard is shutting down. Retry")
-                      : Calls.toStatus(failure);
-                });
+            .exceptionally(failure -> {
+              throw Errors.unwrap(failure) instanceof RejectedExecutionException
+                  ? Errors.of(
+                      Status.Code.UNAVAILABLE,
+                      ErrorReason.ERROR_REASON_NOT_READY,
+                      "the shard is shutting down. Retry")
+                  : Calls.toStatus(failure);
+            });
   }
 
   private void enqueue(Write write) {

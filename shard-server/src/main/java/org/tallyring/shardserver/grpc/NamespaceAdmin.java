@@ -166,15 +166,14 @@ final class NamespaceAdmin {
     return RangeOwners.serving(
             routing.watch.view(), RuleMonitor.rangeOf(stored, rule, routing.ranges.rangeCount()))
         .filter(owner -> rule.getTotal())
-        .map(
-            owner ->
-                Calls.toFuture(
-                        routing
-                            .peers
-                            .ranges(owner.getAddress())
-                            .withDeadlineAfter(FIRST_CHECK_SECONDS, TimeUnit.SECONDS)
-                            .checkRule(request))
-                    .handle((done, failure) -> stored))
+        .map(owner ->
+            Calls.toFuture(
+                    routing
+                        .peers
+                        .ranges(owner.getAddress())
+                        .withDeadlineAfter(FIRST_CHECK_SECONDS, TimeUnit.SECONDS)
+                        .checkRule(request))
+                .handle((done, failure) -> stored))
         .orElseGet(() -> CompletableFuture.completedFuture(stored));
   }
 

@@ -76,12 +76,11 @@ final class PlacementEndpoint {
                 .admin(controller.getAddress())
                 .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
                 .rebalance(request.toBuilder().setLocalOnly(true).build()))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_UNSPECIFIED
-                        ? noController("controller " + controller.getId() + " did not respond")
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_UNSPECIFIED
+                    ? noController("controller " + controller.getId() + " did not respond")
+                    : failure));
   }
 
   private static RuntimeException noController(String what) {

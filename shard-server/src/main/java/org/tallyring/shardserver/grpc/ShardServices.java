@@ -260,9 +260,8 @@ public final class ShardServices implements AutoCloseable {
   public void healthy(boolean serving) {
     ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
-    services.forEach(
-        service ->
-            health.setStatus(service.bindService().getServiceDescriptor().getName(), status));
+    services.forEach(service ->
+        health.setStatus(service.bindService().getServiceDescriptor().getName(), status));
   }
 
   /** Ends watches and forwarding streams, so that clients and peers fail over to another shard. */

@@ -61,12 +61,11 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
         delay == 0
             ? executor
             : CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, executor);
-    sender.execute(
-        () -> {
-          publishScheduled.set(false);
-          refresh();
-          watchers.forEach(Watcher::offer);
-        });
+    sender.execute(() -> {
+      publishScheduled.set(false);
+      refresh();
+      watchers.forEach(Watcher::offer);
+    });
   }
 
   /** An unchanged topology keeps its identity, so that watchers compare it in constant time. */

@@ -54,13 +54,12 @@ public final class FullMetricSwaps {
                               && stored.getRevision() == namespace.getRevision()
                           ? swapped(stored, metric, keyBytes)
                           : stored)
-              .whenComplete(
-                  (stored, failure) -> {
-                    inProgress.remove(name);
-                    if (failure != null) {
-                      log.warn("Cannot swap {} to heavy_hitters: {}", name, failure.toString());
-                    }
-                  });
+              .whenComplete((stored, failure) -> {
+                inProgress.remove(name);
+                if (failure != null) {
+                  log.warn("Cannot swap {} to heavy_hitters: {}", name, failure.toString());
+                }
+              });
     }
   }
 

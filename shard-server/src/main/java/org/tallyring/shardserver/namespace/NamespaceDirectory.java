@@ -68,13 +68,12 @@ public final class NamespaceDirectory {
   static CompletableFuture<Versioned<NamespaceDefinition>> readExisting(
       NamespaceStore store, String name) {
     return Calls.mapStoreFailure(store.read(name))
-        .thenApply(
-            stored -> {
-              if (stored.version() == Versioned.ABSENT) {
-                throw namespaceNotFound(name);
-              }
-              return stored;
-            });
+        .thenApply(stored -> {
+          if (stored.version() == Versioned.ABSENT) {
+            throw namespaceNotFound(name);
+          }
+          return stored;
+        });
   }
 
   /** Whether {@link #find} would complete immediately from the latest view. */
@@ -87,13 +86,12 @@ public final class NamespaceDirectory {
   /** Like {@link #find}, but also fails with METRIC_NOT_FOUND. */
   public CompletableFuture<NamespaceDefinition> findWithMetric(String name, String metric) {
     return find(name, Set.of(metric))
-        .thenApply(
-            namespace -> {
-              if (!metricsOf(namespace).contains(metric)) {
-                throw metricNotFound(namespace, metric);
-              }
-              return namespace;
-            });
+        .thenApply(namespace -> {
+          if (!metricsOf(namespace).contains(metric)) {
+            throw metricNotFound(namespace, metric);
+          }
+          return namespace;
+        });
   }
 
   /** The base resolution of an existing metric, in the namespace's calendar. */

@@ -106,30 +106,29 @@ public final class NamespaceEditor {
   private CompletableFuture<NamespaceDefinition> existing(
       NamespaceDefinition wanted, NamespaceDefinition completed) {
     return Calls.mapStoreFailure(store.read(wanted.getName()))
-        .thenCompose(
-            stored -> {
-              if (stored.version() == Versioned.ABSENT) {
-                if (isFull()) {
-                  throw LimitErrors.fixed(
-                      "namespaces",
-                      "cannot create namespace %s: the cluster has reached its limit of %d namespaces. Delete one, or use another cluster"
-                          .formatted(wanted.getName(), MAX_NAMESPACES));
-                }
-                // Deleted since the conflict.
-                return create(wanted);
-              }
-              NamespaceDefinition comparable =
-                  withoutOmittedSettings(stored.value(), wanted, completed);
-              comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
-              if (!userFields(comparable).equals(userFields(completed))) {
-                throw MetricChecks.exists(
-                    "namespace "
-                        + wanted.getName()
-                        + " already exists with another definition. Use another name, or"
-                        + " change its settings with `tally namespace set`");
-              }
-              return CompletableFuture.completedFuture(stored.value());
-            });
+        .thenCompose(stored -> {
+          if (stored.version() == Versioned.ABSENT) {
+            if (isFull()) {
+              throw LimitErrors.fixed(
+                  "namespaces",
+                  "cannot create namespace %s: the cluster has reached its limit of %d namespaces. Delete one, or use another cluster"
+                      .formatted(wanted.getName(), MAX_NAMESPACES));
+            }
+            // Deleted since the conflict.
+            return create(wanted);
+          }
+          NamespaceDefinition comparable =
+              withoutOmittedSettings(stored.value(), wanted, completed);
+          comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
+          if (!userFields(comparable).equals(userFields(completed))) {
+            throw MetricChecks.exists(
+                "namespace "
+                    + wanted.getName()
+                    + " already exists with another definition. Use another name, or"
+                    + " change its settings with `tally namespace set`");
+          }
+          return CompletableFuture.completedFuture(stored.value());
+        });
   }
 
   /**
@@ -368,20 +367,19 @@ public final class NamespaceEditor {
   CompletableFuture<NamespaceDefinition> change(
       String name, UnaryOperator<NamespaceDefinition> change) {
     return NamespaceDirectory.readExisting(store, name)
-        .thenCompose(
-            stored -> {
-              NamespaceDefinition changed = change.apply(stored.value());
-              if (changed.equals(stored.value())) {
-                return CompletableFuture.completedFuture(stored.value());
-              }
-              if (changed.getSerializedSize() > stored.value().getSerializedSize()) {
-                checkSize(changed);
-              }
-              NamespaceDefinition next =
-                  changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
-              return Calls.mapStoreFailure(store.compareAndSet(stored.version(), next))
-                  .thenApply(Versioned::value);
-            })
+        .thenCompose(stored -> {
+          NamespaceDefinition changed = change.apply(stored.value());
+          if (changed.equals(stored.value())) {
+            return CompletableFuture.completedFuture(stored.value());
+          }
+          if (changed.getSerializedSize() > stored.value().getSerializedSize()) {
+            checkSize(changed);
+          }
+          NamespaceDefinition next =
+              changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
+          return Calls.mapStoreFailure(store.compareAndSet(stored.version(), next))
+              .thenApply(Versioned::value);
+        })
         .exceptionallyCompose(ConflictException.recover(() -> change(name, change)));
   }
 

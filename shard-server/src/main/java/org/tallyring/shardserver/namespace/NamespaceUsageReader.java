@@ -52,17 +52,16 @@ public final class NamespaceUsageReader {
     return Calls.<RangeHandle, long[]>toEach(
             ranges.all(),
             range -> range.read(engine -> uids.stream().mapToLong(engine.stats()::keys).toArray()))
-        .thenApply(
-            keysByRange -> {
-              TellUseResponse.Builder usage = TellUseResponse.newBuilder();
-              keysByRange.keySet().forEach(range -> usage.addRangeIds(range.rangeId()));
-              for (long uid : uids) {
-                int index = usage.getUsesCount();
-                long keys = keysByRange.values().stream().mapToLong(each -> each[index]).sum();
-                usage.addUses(ranges.quotas().of(uid).use().setKeys(keys));
-              }
-              return usage.build();
-            });
+        .thenApply(keysByRange -> {
+          TellUseResponse.Builder usage = TellUseResponse.newBuilder();
+          keysByRange.keySet().forEach(range -> usage.addRangeIds(range.rangeId()));
+          for (long uid : uids) {
+            int index = usage.getUsesCount();
+            long keys = keysByRange.values().stream().mapToLong(each -> each[index]).sum();
+            usage.addUses(ranges.quotas().of(uid).use().setKeys(keys));
+          }
+          return usage.build();
+        });
   }
 
   static CompletableFuture<TellUseResponse> fromPeer(
@@ -88,10 +87,9 @@ public final class NamespaceUsageReader {
   public CompletableFuture<GetNamespaceUseResponse> of(String name) {
     return namespaces
         .find(name, List.of())
-        .thenCompose(
-            namespace ->
-                byShard(namespace.getUid())
-                    .thenApply(uses -> sum(uses).setMetrics(namespace.getMetricsCount()).build()));
+        .thenCompose(namespace ->
+            byShard(namespace.getUid())
+                .thenApply(uses -> sum(uses).setMetrics(namespace.getMetricsCount()).build()));
   }
 
   private GetNamespaceUseResponse.Builder sum(Map<String, TellUseResponse> byShard) {

@@ -51,20 +51,17 @@ public final class WebhookEditor {
   public CompletableFuture<SetWebhookResponse> set(SetWebhookRequest request) {
     WebhookChecks.checkSecret(request);
     return Calls.mapStoreFailure(deliveries.signingKey())
-        .thenCompose(
-            key ->
-                namespaces
-                    .change(
-                        nameOf(request.getNamespace()), stored -> withWebhook(stored, request, key))
-                    .thenApply(
-                        stored -> {
-                          Webhook webhook =
-                              stored.getWebhooks(indexOf(stored, request.getWebhook().getName()));
-                          return SetWebhookResponse.newBuilder()
-                              .setNamespace(stored)
-                              .setSecret(WebhookSecret.of(key, stored.getUid(), webhook).text())
-                              .build();
-                        }));
+        .thenCompose(key ->
+            namespaces
+                .change(nameOf(request.getNamespace()), stored -> withWebhook(stored, request, key))
+                .thenApply(stored -> {
+                  Webhook webhook =
+                      stored.getWebhooks(indexOf(stored, request.getWebhook().getName()));
+                  return SetWebhookResponse.newBuilder()
+                      .setNamespace(stored)
+                      .setSecret(WebhookSecret.of(key, stored.getUid(), webhook).text())
+                      .build();
+                }));
   }
 
   private NamespaceDefinition withWebhook(
@@ -73,12 +70,11 @@ public final class WebhookEditor {
     Webhook before = index < 0 ? null : stored.getWebhooks(index);
     Optional<WebhookSecret> supplied =
         WebhookSecret.parse(request.getSecret())
-            .filter(
-                secret ->
-                    before == null
-                        || !secret
-                            .text()
-                            .equals(WebhookSecret.of(key, stored.getUid(), before).text()));
+            .filter(secret ->
+                before == null
+                    || !secret
+                        .text()
+                        .equals(WebhookSecret.of(key, stored.getUid(), before).text()));
     Webhook next =
         supplied.isEmpty()
             ? WebhookVersions.set(request, before, clock.millis())
@@ -123,42 +119,37 @@ public final class WebhookEditor {
       TestWebhookRequest request, WebhookGateway gateway) {
     return namespaces
         .edit(request.getNamespace(), /* dryRun= */ true, stored -> stored)
-        .thenCompose(
-            stored -> {
-              Webhook webhook = stored.getWebhooks(existing(stored, request.getName()));
-              return Calls.mapStoreFailure(deliveries.signingKey())
-                  .thenCompose(key -> gateway.test(stored, webhook, key, clock.millis()));
-            });
+        .thenCompose(stored -> {
+          Webhook webhook = stored.getWebhooks(existing(stored, request.getName()));
+          return Calls.mapStoreFailure(deliveries.signingKey())
+              .thenCompose(key -> gateway.test(stored, webhook, key, clock.millis()));
+        });
   }
 
   /** Lists a namespace's webhooks with their delivery status. */
   public CompletableFuture<ListWebhooksResponse> list(ListWebhooksRequest request) {
     return directory
         .find(request.getNamespace(), List.of())
-        .thenCompose(
-            found ->
-                Calls.mapStoreFailure(
-                    progress(request)
-                        .thenCombine(
-                            deliveries.signingKey(),
-                            (ranges, key) -> {
-                              ListWebhooksResponse.Builder response =
-                                  ListWebhooksResponse.newBuilder();
-                              for (Webhook webhook : found.getWebhooksList()) {
-                                WebhookState.Builder state =
-                                    state(webhook, ofWebhook(ranges, found.getUid(), webhook));
-                                if (request.getWithSecrets()) {
-                                  state.setSecret(
-                                      WebhookSecret.of(key, found.getUid(), webhook).text());
-                                  WebhookSecret.previous(
-                                          key, found.getUid(), webhook, clock.millis())
-                                      .ifPresent(
-                                          previous -> state.setPreviousSecret(previous.text()));
-                                }
-                                response.addWebhooks(state);
-                              }
-                              return response.build();
-                            })));
+        .thenCompose(found ->
+            Calls.mapStoreFailure(
+                progress(request)
+                    .thenCombine(
+                        deliveries.signingKey(),
+                        (ranges, key) -> {
+                          ListWebhooksResponse.Builder response = ListWebhooksResponse.newBuilder();
+                          for (Webhook webhook : found.getWebhooksList()) {
+                            WebhookState.Builder state =
+                                state(webhook, ofWebhook(ranges, found.getUid(), webhook));
+                            if (request.getWithSecrets()) {
+                              state.setSecret(
+                                  WebhookSecret.of(key, found.getUid(), webhook).text());
+                              WebhookSecret.previous(key, found.getUid(), webhook, clock.millis())
+                                  .ifPresent(previous -> state.setPreviousSecret(previous.text()));
+                            }
+                            response.addWebhooks(state);
+                          }
+                          return response.build();
+                        })));
   }
 
   private CompletableFuture<List<RangeDeliveries>> progress(ListWebhooksRequest request) {

@@ -90,35 +90,32 @@ final class HandOff {
 
   /** Starts the hand-off. Call once, from any thread. */
   void begin() {
-    loop.execute(
-        () -> {
-          requests.expect(owner);
-          prepared = range.term().prepare();
-          advance();
-        });
+    loop.execute(() -> {
+      requests.expect(owner);
+      prepared = range.term().prepare();
+      advance();
+    });
   }
 
   /** Updates the range's current owner. Callable from any thread. */
   void ownerIs(String currentOwner, long currentEpoch) {
-    loop.execute(
-        () -> {
-          owner = currentOwner;
-          epoch = currentEpoch;
-        });
+    loop.execute(() -> {
+      owner = currentOwner;
+      epoch = currentEpoch;
+    });
   }
 
   /**
    * Takes over without a request, because the range has no serving owner. Callable from any thread.
    */
   void ownerIsGone() {
-    loop.execute(
-        () -> {
-          ownerGone = true;
-          if (!isOver() && !replaying) {
-            log.info("range {}: {} left the cluster before the hand-off", range.rangeId(), owner);
-            take(Optional.empty());
-          }
-        });
+    loop.execute(() -> {
+      ownerGone = true;
+      if (!isOver() && !replaying) {
+        log.info("range {}: {} left the cluster before the hand-off", range.rangeId(), owner);
+        take(Optional.empty());
+      }
+    });
   }
 
   private boolean isOver() {
@@ -212,15 +209,14 @@ final class HandOff {
     long respondedNanos = meters.nanos();
     taking
         .apply(this, handedOff)
-        .thenRun(
-            () -> {
-              if (range.state() == RangeState.SERVING && handedOff.isPresent()) {
-                log.info(
-                    "range {}: handed off by {}, unavailable for {} ms",
-                    range.rangeId(),
-                    from,
-                    meters.handedOff(handedOff.get().stoppedMillis(), respondedNanos));
-              }
-            });
+        .thenRun(() -> {
+          if (range.state() == RangeState.SERVING && handedOff.isPresent()) {
+            log.info(
+                "range {}: handed off by {}, unavailable for {} ms",
+                range.rangeId(),
+                from,
+                meters.handedOff(handedOff.get().stoppedMillis(), respondedNanos));
+          }
+        });
   }
 }

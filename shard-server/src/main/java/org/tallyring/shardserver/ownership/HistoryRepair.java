@@ -115,11 +115,10 @@ public final class HistoryRepair {
                 parts.stream().sorted(Comparator.comparing(StoredPart::kind)).toList(),
                 PARTS_PER_ENTRY)
             .stream()
-            .map(
-                some ->
-                    JournalEntry.newBuilder()
-                        .setHistoryDiscarded(HistoryDiscards.entryFor(some))
-                        .build())
+            .map(some ->
+                JournalEntry.newBuilder()
+                    .setHistoryDiscarded(HistoryDiscards.entryFor(some))
+                    .build())
             .toList();
     pending.put(rangeId, entries);
     try {

@@ -60,19 +60,17 @@ final class NamespaceCleaner {
   void compare(RangeHandle range, ClusterView view) {
     range
         .namespaces()
-        .thenAccept(
-            names -> {
-              if (names == null) {
-                return;
-              }
-              names.forEach(
-                  (uid, name) -> {
-                    NamespaceDefinition namespace = view.namespaces().get(name);
-                    if (namespace == null || namespace.getUid() != uid) {
-                      dropIfDeleted(uid, name, () -> List.of(range));
-                    }
-                  });
-            });
+        .thenAccept(names -> {
+          if (names == null) {
+            return;
+          }
+          names.forEach((uid, name) -> {
+            NamespaceDefinition namespace = view.namespaces().get(name);
+            if (namespace == null || namespace.getUid() != uid) {
+              dropIfDeleted(uid, name, () -> List.of(range));
+            }
+          });
+        });
     // Not only those that it serves: a definition also completes an interrupted restore.
     range.redefineNamespaces(view.namespaces().unsorted());
   }
@@ -103,21 +101,20 @@ final class NamespaceCleaner {
   private void dropIfDeleted(long uid, String name, Supplier<Collection<RangeHandle>> ranges) {
     store
         .read(name)
-        .whenComplete(
-            (stored, failure) -> {
-              if (failure != null) {
-                log.warn(
-                    "namespace {}: cannot check whether it was deleted;"
-                        + " retrying at the next cluster change",
-                    name,
-                    failure);
-                recheckLater(uid, name);
-              } else if (stored.version() == Versioned.ABSENT || stored.value().getUid() != uid) {
-                log.info("namespace {} ({}): deleted; dropping its counts", name, uid);
-                boolean replaced = stored.value().getFormerUidsList().contains(uid);
-                ranges.get().forEach(range -> range.deleteNamespace(uid, replaced));
-              }
-            });
+        .whenComplete((stored, failure) -> {
+          if (failure != null) {
+            log.warn(
+                "namespace {}: cannot check whether it was deleted;"
+                    + " retrying at the next cluster change",
+                name,
+                failure);
+            recheckLater(uid, name);
+          } else if (stored.version() == Versioned.ABSENT || stored.value().getUid() != uid) {
+            log.info("namespace {} ({}): deleted; dropping its counts", name, uid);
+            boolean replaced = stored.value().getFormerUidsList().contains(uid);
+            ranges.get().forEach(range -> range.deleteNamespace(uid, replaced));
+          }
+        });
   }
 
   private synchronized void recheckLater(long uid, String name) {

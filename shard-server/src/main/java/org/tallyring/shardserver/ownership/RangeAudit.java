@@ -66,35 +66,32 @@ public final class RangeAudit {
     CompletableFuture<@Nullable RangeVerification> verified =
         last.handle((before, failure) -> range)
             .thenCompose(turn -> attempt(turn, 1))
-            .whenComplete(
-                (result, failure) -> {
-                  if (result != null && result.mismatchCount() > 0) {
-                    meters.mismatches(result.mismatchCount());
-                    log.error(
-                        "range {}: {} mismatches between its state and its journal",
-                        range.rangeId(),
-                        result.mismatchCount());
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (result != null && result.mismatchCount() > 0) {
+                meters.mismatches(result.mismatchCount());
+                log.error(
+                    "range {}: {} mismatches between its state and its journal",
+                    range.rangeId(),
+                    result.mismatchCount());
+              }
+            });
     last = verified;
     return verified;
   }
 
   private CompletableFuture<@Nullable RangeVerification> attempt(RangeHandle range, int number) {
     return replay(range)
-        .exceptionallyCompose(
-            failure -> {
-              boolean retryable = !(Errors.unwrap(failure) instanceof ReplayException);
-              if (!retryable || number == ATTEMPTS || range.state() != RangeState.SERVING) {
-                return CompletableFuture.failedFuture(Errors.unwrap(failure));
-              }
-              log.info(
-                  "range {}: retrying the verification: {}", range.rangeId(), failure.toString());
-              CompletableFuture<Void> pause = new CompletableFuture<>();
-              Runnable resume = () -> pause.complete(null);
-              scheduler.schedule(resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-              return pause.thenCompose(waited -> attempt(range, number + 1));
-            });
+        .exceptionallyCompose(failure -> {
+          boolean retryable = !(Errors.unwrap(failure) instanceof ReplayException);
+          if (!retryable || number == ATTEMPTS || range.state() != RangeState.SERVING) {
+            return CompletableFuture.failedFuture(Errors.unwrap(failure));
+          }
+          log.info("range {}: retrying the verification: {}", range.rangeId(), failure.toString());
+          CompletableFuture<Void> pause = new CompletableFuture<>();
+          Runnable resume = () -> pause.complete(null);
+          scheduler.schedule(resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+          return pause.thenCompose(waited -> attempt(range, number + 1));
+        });
   }
 
   private CompletableFuture<@Nullable RangeVerification> replay(RangeHandle range) {
@@ -105,12 +102,11 @@ public final class RangeAudit {
     // Open the journal first: a state with no applied entries is positioned at its newest snapshot.
     return journals
         .stored(range.rangeId())
-        .thenCompose(
-            stored ->
-                range
-                    .capture()
-                    .thenCompose(captured -> replay(range, stored, captured))
-                    .whenComplete((done, failure) -> stored.close()))
+        .thenCompose(stored ->
+            range
+                .capture()
+                .thenCompose(captured -> replay(range, stored, captured))
+                .whenComplete((done, failure) -> stored.close()))
         .whenComplete((done, failure) -> pin.close());
   }
 
@@ -128,11 +124,10 @@ public final class RangeAudit {
     // Read the position first, so that the range's record includes its segment.
     return range
         .applied()
-        .thenCompose(
-            applied ->
-                applied == null
-                    ? CompletableFuture.completedFuture(null)
-                    : journals.stored(range.rangeId()).thenApply(stored -> upTo(applied, stored)));
+        .thenCompose(applied ->
+            applied == null
+                ? CompletableFuture.completedFuture(null)
+                : journals.stored(range.rangeId()).thenApply(stored -> upTo(applied, stored)));
   }
 
   /**
@@ -147,15 +142,13 @@ public final class RangeAudit {
     // The state was that of the newest snapshot, which only a later entry can replace.
     return journals
         .stored(range.rangeId())
-        .thenCompose(
-            stored -> {
-              try (stored) {
-                Position newest =
-                    Comparators.max(
-                        CapturedRange.reached(Position.START, stored), new Position(1, 0));
-                return range.applied().thenApply(end -> ifStillIdle(end, captured.epoch(), newest));
-              }
-            });
+        .thenCompose(stored -> {
+          try (stored) {
+            Position newest =
+                Comparators.max(CapturedRange.reached(Position.START, stored), new Position(1, 0));
+            return range.applied().thenApply(end -> ifStillIdle(end, captured.epoch(), newest));
+          }
+        });
   }
 
   private static @Nullable Position ifStillIdle(

@@ -87,18 +87,17 @@ final class RangeReplay {
     Position from = fromStart ? Position.START : oldestFirst.remove(0);
     // Serialize the live state first, so that the range need not copy on write during the replay.
     return CompletableFuture.supplyAsync(() -> captured.state().write(), executor)
-        .thenCompose(
-            live ->
-                begin(from)
-                    .thenCompose(started -> compareSnapshots(oldestFirst, upTo))
-                    .thenCompose(compared -> advance(upTo))
-                    .thenApplyAsync(
-                        arrived -> {
-                          captured.historyFiles().forEach(history::check);
-                          compare(Optional.empty(), live);
-                          return result(from, upTo);
-                        },
-                        executor));
+        .thenCompose(live ->
+            begin(from)
+                .thenCompose(started -> compareSnapshots(oldestFirst, upTo))
+                .thenCompose(compared -> advance(upTo))
+                .thenApplyAsync(
+                    arrived -> {
+                      captured.historyFiles().forEach(history::check);
+                      compare(Optional.empty(), live);
+                      return result(from, upTo);
+                    },
+                    executor));
   }
 
   private CompletableFuture<Void> begin(Position from) {

@@ -481,10 +481,9 @@ public final class ShardRanges {
   /** Describes the assigned ranges that did not open at their last attempt, if there are any. */
   public Optional<String> openFailure() {
     return Optional.ofNullable(openFailures.firstEntry())
-        .map(
-            first ->
-                "%s of its ranges cannot open; range %s: %s"
-                    .formatted(openFailures.size(), first.getKey(), first.getValue()));
+        .map(first ->
+            "%s of its ranges cannot open; range %s: %s"
+                .formatted(openFailures.size(), first.getKey(), first.getValue()));
   }
 
   /** Signals changes in this shard's ranges. */

@@ -76,9 +76,8 @@ final class Standby {
     if (!newest.getSnapshot().equals(snapshot())) {
       Set<Long> before = files();
       record = newest;
-      dropIf(
-          state ->
-              !state.base.equals(snapshot()) && !state.base.equals(record.getPreviousSnapshot()));
+      dropIf(state ->
+          !state.base.equals(snapshot()) && !state.base.equals(record.getPreviousSnapshot()));
       evictObsolete(before);
       lacksFilters = !missingFilters().isEmpty();
     }

@@ -209,10 +209,9 @@ final class Standbys {
   private synchronized void startPlacement() {
     ClusterView view = latest;
     if (view != null && isSettled(view)) {
-      background.execute(
-          () ->
-              Tasks.run(
-                  () -> place(view, PlanningInput.of(view).standbys(shardId)), this::resumeLater));
+      background.execute(() ->
+          Tasks.run(
+              () -> place(view, PlanningInput.of(view).standbys(shardId)), this::resumeLater));
     } else {
       busy = false;
     }

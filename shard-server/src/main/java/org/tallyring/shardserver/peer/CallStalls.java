@@ -96,19 +96,17 @@ public final class CallStalls {
   public synchronized Set<String> check(
       Collection<String> addresses, Function<String, CompletableFuture<?>> probe) {
     Set<String> stalled = new HashSet<>();
-    connections.forEach(
-        (address, connection) -> {
-          boolean silent =
-              connection.awaited && !connection.responded && addresses.contains(address);
-          connection.responded = false;
-          connection.silentChecks = silent ? connection.silentChecks + 1 : 0;
-          if (connection.silentChecks >= CHECKS_UNTIL_PROBE && connection.probe.isDone()) {
-            connection.probe = probe.apply(address);
-          }
-          if (connection.silentChecks >= CHECKS_UNTIL_STALLED) {
-            stalled.add(address);
-          }
-        });
+    connections.forEach((address, connection) -> {
+      boolean silent = connection.awaited && !connection.responded && addresses.contains(address);
+      connection.responded = false;
+      connection.silentChecks = silent ? connection.silentChecks + 1 : 0;
+      if (connection.silentChecks >= CHECKS_UNTIL_PROBE && connection.probe.isDone()) {
+        connection.probe = probe.apply(address);
+      }
+      if (connection.silentChecks >= CHECKS_UNTIL_STALLED) {
+        stalled.add(address);
+      }
+    });
     return stalled;
   }
 }

@@ -36,17 +36,15 @@ public final class Calls {
   public static <T> void respond(StreamObserver<T> call, CompletableFuture<T> result) {
     var unused =
         result
-            .thenAccept(
-                response -> {
-                  call.onNext(response);
-                  call.onCompleted();
-                })
-            .whenComplete(
-                (sent, failure) -> {
-                  if (failure != null) {
-                    call.onError(toStatus(failure));
-                  }
-                });
+            .thenAccept(response -> {
+              call.onNext(response);
+              call.onCompleted();
+            })
+            .whenComplete((sent, failure) -> {
+              if (failure != null) {
+                call.onError(toStatus(failure));
+              }
+            });
   }
 
   public static <T> CompletableFuture<T> toFuture(ListenableFuture<T> call) {
@@ -89,20 +87,19 @@ public final class Calls {
 
   /** Maps a coordination failure of the future to a retryable UNAVAILABLE error. */
   public static <T> CompletableFuture<T> mapStoreFailure(CompletableFuture<T> result) {
-    return result.exceptionallyCompose(
-        thrown -> {
-          Throwable failure = Errors.unwrap(thrown);
-          if (!(failure instanceof CoordinationException)) {
-            return CompletableFuture.failedFuture(failure);
-          }
-          log.info("Cannot reach ZooKeeper ({})", failure.toString());
-          return CompletableFuture.failedFuture(
-              Errors.retryable(
-                  Code.UNAVAILABLE,
-                  ErrorReason.ERROR_REASON_NO_SESSION,
-                  "ZooKeeper did not respond. Check that it is reachable, then retry",
-                  STORE_DELAY));
-        });
+    return result.exceptionallyCompose(thrown -> {
+      Throwable failure = Errors.unwrap(thrown);
+      if (!(failure instanceof CoordinationException)) {
+        return CompletableFuture.failedFuture(failure);
+      }
+      log.info("Cannot reach ZooKeeper ({})", failure.toString());
+      return CompletableFuture.failedFuture(
+          Errors.retryable(
+              Code.UNAVAILABLE,
+              ErrorReason.ERROR_REASON_NO_SESSION,
+              "ZooKeeper did not respond. Check that it is reachable, then retry",
+              STORE_DELAY));
+    });
   }
 
   /** Converts a failure to the status for the caller, and logs unexpected failures. */

@@ -46,13 +46,12 @@ public final class ErrorInterceptor implements ServerInterceptor {
         if (closed) {
           return;
         }
-        guarded(
-            () -> {
-              if (message instanceof MessageLite lite) {
-                checkSize(lite);
-              }
-              super.onMessage(message);
-            });
+        guarded(() -> {
+          if (message instanceof MessageLite lite) {
+            checkSize(lite);
+          }
+          super.onMessage(message);
+        });
       }
 
       @Override

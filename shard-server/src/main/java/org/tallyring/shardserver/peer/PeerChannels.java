@@ -58,13 +58,12 @@ public final class PeerChannels implements AutoCloseable {
    */
   public static PeerChannels onOwnThread(
       Credentials credentials, ClientInterceptor... interceptors) {
-    return new PeerChannels(
-        address ->
-            NettyChannelBuilder.forTarget(address, credentials.forChannel())
-                .intercept(interceptors)
-                .eventLoopGroup(OwnThread.LOOP)
-                .channelType(NioSocketChannel.class)
-                .directExecutor());
+    return new PeerChannels(address ->
+        NettyChannelBuilder.forTarget(address, credentials.forChannel())
+            .intercept(interceptors)
+            .eventLoopGroup(OwnThread.LOOP)
+            .channelType(NioSocketChannel.class)
+            .directExecutor());
   }
 
   /** The thread starts on first use, and serves all shards of the process. */
@@ -77,11 +76,10 @@ public final class PeerChannels implements AutoCloseable {
   /** Creates a cache of network channels. */
   public static PeerChannels overNetwork(
       Credentials credentials, ClientInterceptor... interceptors) {
-    return new PeerChannels(
-        address ->
-            Grpc.newChannelBuilder(address, credentials.forChannel())
-                .intercept(interceptors)
-                .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES));
+    return new PeerChannels(address ->
+        Grpc.newChannelBuilder(address, credentials.forChannel())
+            .intercept(interceptors)
+            .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES));
   }
 
   /**
@@ -91,17 +89,16 @@ public final class PeerChannels implements AutoCloseable {
    */
   void abortCallsToFailedShards(ClusterWatch watch) {
     AtomicReference<ClusterView> last = new AtomicReference<>(watch.view());
-    watch.listen(
-        view -> {
-          ClusterView previous = last.getAndSet(view);
-          for (Member member : previous.members().values()) {
-            String id = member.getId();
-            if (!view.members().containsKey(id)
-                && (!previous.draining().contains(id) || view.rangesOwnedOrAssigned(id) > 0)) {
-              channels.abort(member.getAddress());
-            }
-          }
-        });
+    watch.listen(view -> {
+      ClusterView previous = last.getAndSet(view);
+      for (Member member : previous.members().values()) {
+        String id = member.getId();
+        if (!view.members().containsKey(id)
+            && (!previous.draining().contains(id) || view.rangesOwnedOrAssigned(id) > 0)) {
+          channels.abort(member.getAddress());
+        }
+      }
+    });
   }
 
   /** Observes the calls on these channels. */

@@ -53,9 +53,8 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
                         .setTo(shardId)
                         .build()))
         .thenApply(response -> HandOffCalls.fromProto(response, epoch))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(HandOffCalls.fromStatus(Errors.unwrap(failure))));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(HandOffCalls.fromStatus(Errors.unwrap(failure))));
   }
 
   @Override

@@ -80,27 +80,19 @@ public final class CountsReader {
     long now = clock.millis();
     return namespaces
         .findWithMetric(request.getNamespace(), request.getMetric())
-        .thenCompose(
-            namespace -> {
-              Map<Integer, List<ByteString>> keys =
-                  fanOut.byRange(namespace, request.getKeysList());
-              BucketWidth width = NamespaceDirectory.bucketWidth(namespace, request.getMetric());
-              TimeSelection selection =
-                  Selections.of(Selections.withExclusiveEnd(request.getWindow(), width));
-              Supplier<CompletableFuture<GetCountsResponse>> ofBuckets =
-                  () ->
-                      counts(
-                          request,
-                          selection,
-                          namespace,
-                          keys,
-                          now,
-                          KeptBuckets.EVERYTHING,
-                          MAX_ROUNDS);
-              return isWithinHorizon(request, namespace)
-                  ? ofHits(request, selection, namespace, keys, now, ofBuckets)
-                  : ofBuckets.get();
-            });
+        .thenCompose(namespace -> {
+          Map<Integer, List<ByteString>> keys = fanOut.byRange(namespace, request.getKeysList());
+          BucketWidth width = NamespaceDirectory.bucketWidth(namespace, request.getMetric());
+          TimeSelection selection =
+              Selections.of(Selections.withExclusiveEnd(request.getWindow(), width));
+          Supplier<CompletableFuture<GetCountsResponse>> ofBuckets =
+              () ->
+                  counts(
+                      request, selection, namespace, keys, now, KeptBuckets.EVERYTHING, MAX_ROUNDS);
+          return isWithinHorizon(request, namespace)
+              ? ofHits(request, selection, namespace, keys, now, ofBuckets)
+              : ofBuckets.get();
+        });
   }
 
   /** Whether a request is for a span that ends now, and whose hits a fixed window retains. */
@@ -136,12 +128,11 @@ public final class CountsReader {
             .setLastMillis(span.interval().endMillis() - span.interval().startMillis())
             .build();
     return query(request.getMetric(), ALL_TIME, quota, namespace, keys)
-        .thenCompose(
-            found ->
-                found.getNotKeptCount() == 0
-                    ? CompletableFuture.completedFuture(
-                        response(request, label(request, span, namespace, keys, now), found))
-                    : ofBuckets.get());
+        .thenCompose(found ->
+            found.getNotKeptCount() == 0
+                ? CompletableFuture.completedFuture(
+                    response(request, label(request, span, namespace, keys, now), found))
+                : ofBuckets.get());
   }
 
   /**
@@ -155,23 +146,22 @@ public final class CountsReader {
   public CompletableFuture<QuotaStates> quotas(
       NamespaceDefinition namespace, String metric, Quota quota, List<ByteString> keys) {
     return query(metric, ALL_TIME, quota, namespace, fanOut.byRange(namespace, keys))
-        .thenApply(
-            found -> {
-              if (found.getNotKeptCount() > 0) {
-                throw Errors.of(
-                    Code.NOT_FOUND,
-                    ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
-                    "maximum: " + QuotaText.NOT_RETAINED);
-              }
-              Map<ByteString, RowCount> byKey = new HashMap<>();
-              for (int i = 0; i < found.getCountsCount(); i++) {
-                byKey.put(found.getCounts(i).getKey(), found.getQuotas(i));
-              }
-              if (!byKey.keySet().containsAll(keys)) {
-                throw DirectLookups.noOwner();
-              }
-              return new QuotaStates(byKey, found.getUnprotectedKeysList());
-            });
+        .thenApply(found -> {
+          if (found.getNotKeptCount() > 0) {
+            throw Errors.of(
+                Code.NOT_FOUND,
+                ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
+                "maximum: " + QuotaText.NOT_RETAINED);
+          }
+          Map<ByteString, RowCount> byKey = new HashMap<>();
+          for (int i = 0; i < found.getCountsCount(); i++) {
+            byKey.put(found.getCounts(i).getKey(), found.getQuotas(i));
+          }
+          if (!byKey.keySet().containsAll(keys)) {
+            throw DirectLookups.noOwner();
+          }
+          return new QuotaStates(byKey, found.getUnprotectedKeysList());
+        });
   }
 
   private static AnswerLabel.Builder label(
@@ -214,18 +204,17 @@ public final class CountsReader {
           "window: this date range is retained only in buckets of several lengths. Use QueryService.Query");
     }
     return query(request.getMetric(), resolved.interval(), null, namespace, keys)
-        .thenCompose(
-            found -> {
-              if (found.getNotKeptCount() == 0) {
-                AnswerLabel.Builder label = label(request, resolved, namespace, keys, now);
-                return CompletableFuture.completedFuture(response(request, label, found));
-              }
-              if (rounds == 1) {
-                throw ShardFanOut.incomplete(found.getRangesCount(), keys.size());
-              }
-              KeptBuckets everywhere = kept.and(Intervals.fromProto(found.getNotKeptList()));
-              return counts(request, selection, namespace, keys, now, everywhere, rounds - 1);
-            });
+        .thenCompose(found -> {
+          if (found.getNotKeptCount() == 0) {
+            AnswerLabel.Builder label = label(request, resolved, namespace, keys, now);
+            return CompletableFuture.completedFuture(response(request, label, found));
+          }
+          if (rounds == 1) {
+            throw ShardFanOut.incomplete(found.getRangesCount(), keys.size());
+          }
+          KeptBuckets everywhere = kept.and(Intervals.fromProto(found.getNotKeptList()));
+          return counts(request, selection, namespace, keys, now, everywhere, rounds - 1);
+        });
   }
 
   private CompletableFuture<QueryCountsResponse> query(
@@ -335,16 +324,15 @@ public final class CountsReader {
         if (sampled) {
           found.setSamplingError(
               Math.sqrt(
-                  Sampling.variance(
-                      digit ->
-                          engine
-                              .reads()
-                              .count(
-                                  uid,
-                                  Sampling.digitMetric(metric, digit),
-                                  interval,
-                                  key.toByteArray(),
-                                  0))));
+                  Sampling.variance(digit ->
+                      engine
+                          .reads()
+                          .count(
+                              uid,
+                              Sampling.digitMetric(metric, digit),
+                              interval,
+                              key.toByteArray(),
+                              0))));
         }
       }
       RangeRevision.Builder range = part.addRangesBuilder().setRangeId(rangeId);

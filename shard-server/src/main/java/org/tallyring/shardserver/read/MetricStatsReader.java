@@ -42,19 +42,18 @@ public final class MetricStatsReader {
             (part, served) -> part.getRangeIdsList());
     List<Integer> all = fanOut.allRanges();
     return (localOnly ? read.here(all) : fanOut.read(all, read))
-        .thenApply(
-            found -> {
-              GetMetricStatsResponse.Builder response = sum(namespace, found.responses());
-              if (localOnly) {
-                response.addAllRangeIds(found.ranges());
-              } else if (found.ranges().isEmpty()) {
-                throw ShardFanOut.incomplete(0, all.size());
-              }
-              return response
-                  .setRangesTotal(all.size())
-                  .setRangesIncluded(found.ranges().size())
-                  .build();
-            });
+        .thenApply(found -> {
+          GetMetricStatsResponse.Builder response = sum(namespace, found.responses());
+          if (localOnly) {
+            response.addAllRangeIds(found.ranges());
+          } else if (found.ranges().isEmpty()) {
+            throw ShardFanOut.incomplete(0, all.size());
+          }
+          return response
+              .setRangesTotal(all.size())
+              .setRangesIncluded(found.ranges().size())
+              .build();
+        });
   }
 
   private static GetMetricStatsResponse ofRange(RangeEngine engine, NamespaceDefinition namespace) {

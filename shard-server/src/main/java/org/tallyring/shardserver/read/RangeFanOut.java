@@ -26,15 +26,14 @@ final class RangeFanOut {
     List<CompletableFuture<@Nullable A>> responses = new ArrayList<>();
     Loop.together(() -> queried.forEach(range -> responses.add(query.apply(range))));
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
-        .thenApply(
-            all -> {
-              for (int i = 0; i < queried.size(); i++) {
-                A response = responses.get(i).join();
-                if (response != null) {
-                  collector.accept(queried.get(i), response);
-                }
-              }
-              return result.get();
-            });
+        .thenApply(all -> {
+          for (int i = 0; i < queried.size(); i++) {
+            A response = responses.get(i).join();
+            if (response != null) {
+              collector.accept(queried.get(i), response);
+            }
+          }
+          return result.get();
+        });
   }
 }

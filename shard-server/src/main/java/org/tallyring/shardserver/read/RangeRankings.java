@@ -85,26 +85,24 @@ public final class RangeRankings {
                 && before.request().equals(request)
             ? CompletableFuture.completedFuture(before.response())
             : collectNow(request))
-        .thenCompose(
-            response -> {
-              if (isUpToDate(request, response)) {
-                return notified.thenCompose(
-                    changed -> {
-                      // Read the clock first, so that no change before this timestamp is missed.
-                      long now = clock.millis();
-                      if (changed
-                          || ranges.notifier().latest() != latest
-                          || !isOfSameMinute(response, now)) {
-                        idleResponse = null;
-                        return collectNow(request);
-                      }
-                      idleResponse = new IdleResponse(latest, catalog, request, response);
-                      return ifStillReadable(asOf(now, response), request);
-                    });
+        .thenCompose(response -> {
+          if (isUpToDate(request, response)) {
+            return notified.thenCompose(changed -> {
+              // Read the clock first, so that no change before this timestamp is missed.
+              long now = clock.millis();
+              if (changed
+                  || ranges.notifier().latest() != latest
+                  || !isOfSameMinute(response, now)) {
+                idleResponse = null;
+                return collectNow(request);
               }
-              notified.complete(false);
-              return CompletableFuture.completedFuture(response);
+              idleResponse = new IdleResponse(latest, catalog, request, response);
+              return ifStillReadable(asOf(now, response), request);
             });
+          }
+          notified.complete(false);
+          return CompletableFuture.completedFuture(response);
+        });
   }
 
   /** A range sees no change when another shard takes it, so its read lease must be checked. */
@@ -118,14 +116,13 @@ public final class RangeRankings {
             () ->
                 response.getRangesList().stream()
                     .allMatch(range -> readable.contains(range.getVersion().getRangeId())))
-        .thenCompose(
-            current -> {
-              if (current) {
-                return CompletableFuture.completedFuture(response);
-              }
-              idleResponse = null;
-              return collectNow(request);
-            });
+        .thenCompose(current -> {
+          if (current) {
+            return CompletableFuture.completedFuture(response);
+          }
+          idleResponse = null;
+          return collectNow(request);
+        });
   }
 
   /** Each new minute may open a window that already has counts from future-dated increments. */

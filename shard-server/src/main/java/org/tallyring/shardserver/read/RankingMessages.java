@@ -30,15 +30,11 @@ final class RankingMessages {
     for (RankingFloor floor : floors) {
       if (floor.getCount() > 0) {
         Windows.level(floor.getWindow())
-            .ifPresent(
-                level ->
-                    byWindow.put(
-                        new WindowKey(
-                            floor.getNamespaceUid(),
-                            floor.getMetric(),
-                            level,
-                            floor.getStartMillis()),
-                        floor.getCount()));
+            .ifPresent(level ->
+                byWindow.put(
+                    new WindowKey(
+                        floor.getNamespaceUid(), floor.getMetric(), level, floor.getStartMillis()),
+                    floor.getCount()));
       }
     }
     return new RankingFloors(byWindow, selected);
@@ -74,13 +70,12 @@ final class RankingMessages {
     }
     rankings
         .lateCorrections()
-        .forEach(
-            late ->
-                range.addLateCorrections(
-                    LateCorrections.newBuilder()
-                        .setNamespaceUid(late.namespaceUid())
-                        .setMetric(late.metric())
-                        .setBatches(late.batches())));
+        .forEach(late ->
+            range.addLateCorrections(
+                LateCorrections.newBuilder()
+                    .setNamespaceUid(late.namespaceUid())
+                    .setMetric(late.metric())
+                    .setBatches(late.batches())));
     return range.build();
   }
 

@@ -48,36 +48,32 @@ public final class SeriesReader {
     long now = clock.millis();
     return namespaces
         .findWithMetric(request.getNamespace(), request.getMetric())
-        .thenCompose(
-            namespace -> {
-              Interval period =
-                  Selections.period(
-                      request, NamespaceDirectory.bucketWidth(namespace, request.getMetric()), now);
-              CompletableFuture<GetSeriesResponse.Builder> present =
-                  read(namespace, request, period)
-                      .thenApply(
-                          found ->
-                              response(
-                                  namespace,
-                                  request,
-                                  period,
-                                  found.orElseThrow(
-                                      () ->
-                                          RangeOwners.unavailable(
-                                              rangeOf(namespace, request.getKey()))),
-                                  now));
-              if (request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED) {
-                return present.thenApply(GetSeriesResponse.Builder::build);
-              }
-              Interval before = Selections.earlier(request.getCompare(), period);
-              return present.thenCombine(
-                  read(namespace, request, before).exceptionally(SeriesReader::emptyIfExpired),
-                  (response, earlier) -> {
-                    int[] indexes = Selections.places(request.getCompare(), period, before);
-                    earlier.ifPresent(found -> compare(response, indexes, before.size(), found));
-                    return response.build();
-                  });
-            });
+        .thenCompose(namespace -> {
+          Interval period =
+              Selections.period(
+                  request, NamespaceDirectory.bucketWidth(namespace, request.getMetric()), now);
+          CompletableFuture<GetSeriesResponse.Builder> present =
+              read(namespace, request, period)
+                  .thenApply(found ->
+                      response(
+                          namespace,
+                          request,
+                          period,
+                          found.orElseThrow(
+                              () -> RangeOwners.unavailable(rangeOf(namespace, request.getKey()))),
+                          now));
+          if (request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED) {
+            return present.thenApply(GetSeriesResponse.Builder::build);
+          }
+          Interval before = Selections.earlier(request.getCompare(), period);
+          return present.thenCombine(
+              read(namespace, request, before).exceptionally(SeriesReader::emptyIfExpired),
+              (response, earlier) -> {
+                int[] indexes = Selections.places(request.getCompare(), period, before);
+                earlier.ifPresent(found -> compare(response, indexes, before.size(), found));
+                return response.build();
+              });
+        });
   }
 
   /** Empty if no shard serves the key's range. */
@@ -107,11 +103,10 @@ public final class SeriesReader {
     Interval period = Intervals.fromProto(query.getInterval(), Namespaces.calendar(namespace));
     return fanOut
         .local(List.of(rangeOf(namespace, query.getKey())), rangeReader(namespace, query, period))
-        .thenApply(
-            found ->
-                found.responses().stream()
-                    .findFirst()
-                    .orElse(QuerySeriesResponse.getDefaultInstance()));
+        .thenApply(found ->
+            found.responses().stream()
+                .findFirst()
+                .orElse(QuerySeriesResponse.getDefaultInstance()));
   }
 
   private int rangeOf(NamespaceDefinition namespace, ByteString key) {

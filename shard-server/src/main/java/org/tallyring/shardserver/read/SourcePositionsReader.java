@@ -70,27 +70,24 @@ public final class SourcePositionsReader {
             (part, served) -> part.getNamespaceUid() == uid ? part.getRangeIdsList() : List.of());
     List<Integer> all = fanOut.allRanges();
     return (request.getLocalOnly() ? read.here(all) : fanOut.read(all, read))
-        .thenApply(
-            found -> {
-              GetSourcePositionsResponse.Builder response =
-                  GetSourcePositionsResponse.newBuilder()
-                      .setNamespaceUid(uid)
-                      .setNamespaceRevision(namespace.getRevision())
-                      .setReadsAssignedTimes(true)
-                      .setReadsOrdinals(true)
-                      .setRangesIncluded(found.ranges().size());
-              if (request.getLocalOnly()) {
-                response.addAllRangeIds(found.ranges());
-              } else if (found.ranges().size() < all.size()) {
-                throw ShardFanOut.incomplete(found.ranges().size(), all.size());
-              }
-              List<SourcePosition> positions =
-                  found.responses().stream()
-                      .flatMap(part -> part.getPositionsList().stream())
-                      .toList();
-              boolean abridges = request.getAbridged() && positions.size() > MAX_UNABRIDGED;
-              return response.addAllPositions(abridges ? furthest(positions) : positions).build();
-            });
+        .thenApply(found -> {
+          GetSourcePositionsResponse.Builder response =
+              GetSourcePositionsResponse.newBuilder()
+                  .setNamespaceUid(uid)
+                  .setNamespaceRevision(namespace.getRevision())
+                  .setReadsAssignedTimes(true)
+                  .setReadsOrdinals(true)
+                  .setRangesIncluded(found.ranges().size());
+          if (request.getLocalOnly()) {
+            response.addAllRangeIds(found.ranges());
+          } else if (found.ranges().size() < all.size()) {
+            throw ShardFanOut.incomplete(found.ranges().size(), all.size());
+          }
+          List<SourcePosition> positions =
+              found.responses().stream().flatMap(part -> part.getPositionsList().stream()).toList();
+          boolean abridges = request.getAbridged() && positions.size() > MAX_UNABRIDGED;
+          return response.addAllPositions(abridges ? furthest(positions) : positions).build();
+        });
   }
 
   /**

@@ -47,17 +47,16 @@ final class FollowUpCheck implements RuleCheck {
     Interval latest = windows.latestFinal();
     boolean anomaly = Rules.isAnomaly(state.getRule());
     Map<Interval, List<ByteString>> due = new LinkedHashMap<>();
-    open.forEach(
-        (key, incidents) -> {
-          long end = incidents.stream().mapToLong(Incident::getEndMillis).max().orElseThrow();
-          // Negative deltas can end an incident within its window.
-          if (latest.endMillis() > end || (!anomaly && !windows.slides())) {
-            due.computeIfAbsent(
-                    latest.endMillis() > end ? latest : windows.at(end - 1),
-                    window -> new ArrayList<>())
-                .add(key);
-          }
-        });
+    open.forEach((key, incidents) -> {
+      long end = incidents.stream().mapToLong(Incident::getEndMillis).max().orElseThrow();
+      // Negative deltas can end an incident within its window.
+      if (latest.endMillis() > end || (!anomaly && !windows.slides())) {
+        due.computeIfAbsent(
+                latest.endMillis() > end ? latest : windows.at(end - 1),
+                window -> new ArrayList<>())
+            .add(key);
+      }
+    });
     if (!due.containsKey(latest) || windows.level() == WindowLevel.ALL) {
       arrivals = null;
     } else if (!isSettled(counts, latest) || downtime.spoils(latest)) {
@@ -70,21 +69,20 @@ final class FollowUpCheck implements RuleCheck {
       }
       return;
     }
-    due.forEach(
-        (window, keys) ->
-            counts.forEach(
-                rangeId,
-                keys,
-                downtime,
-                key -> Long.MIN_VALUE,
-                (key, ofKey) -> {
-                  WindowReading reading = new WindowReading(key, window, ofKey.count(window));
-                  if (reading.count() < Rules.rearmBelow(state.getRule())) {
-                    // The range reports only the end of a key's last open incident.
-                    open.getOrDefault(key, List.of())
-                        .forEach(incident -> outcome.addChanges(reading.end(windows, incident)));
-                  }
-                }));
+    due.forEach((window, keys) ->
+        counts.forEach(
+            rangeId,
+            keys,
+            downtime,
+            key -> Long.MIN_VALUE,
+            (key, ofKey) -> {
+              WindowReading reading = new WindowReading(key, window, ofKey.count(window));
+              if (reading.count() < Rules.rearmBelow(state.getRule())) {
+                // The range reports only the end of a key's last open incident.
+                open.getOrDefault(key, List.of())
+                    .forEach(incident -> outcome.addChanges(reading.end(windows, incident)));
+              }
+            }));
   }
 
   private boolean isSettled(RuleCounts counts, Interval window) {

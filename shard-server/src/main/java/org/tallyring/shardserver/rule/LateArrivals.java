@@ -89,15 +89,14 @@ final class LateArrivals {
   /** Whether the samples cover the quiet time, and show no lag in it. */
   boolean isSettled() {
     return samples.values().stream()
-        .allMatch(
-            recent -> {
-              Sample first = recent.getFirst();
-              Sample last = recent.getLast();
-              long millis = last.millis - first.millis;
-              return millis >= quietMillis
-                  && last.late - first.late
-                      <= LAGGING_SHARE
-                          * Math.max(Math.abs((double) (last.all - first.all)), last.rate * millis);
-            });
+        .allMatch(recent -> {
+          Sample first = recent.getFirst();
+          Sample last = recent.getLast();
+          long millis = last.millis - first.millis;
+          return millis >= quietMillis
+              && last.late - first.late
+                  <= LAGGING_SHARE
+                      * Math.max(Math.abs((double) (last.all - first.all)), last.rate * millis);
+        });
   }
 }

@@ -74,17 +74,14 @@ public final class OpenIncidents {
                     .find(id)
                     .orElseThrow(() -> RangeOwners.unavailable(id))
                     .readAlerts(reads -> of(request.getNamespace(), reads.rules())))
-        .thenApply(
-            parts -> {
-              for (int id : request.getRangesList()) {
-                if (!parts.containsKey(id)) {
-                  throw RangeOwners.unavailable(id);
-                }
-              }
-              return ListRangeIncidentsResponse.newBuilder()
-                  .setListed(merged(parts.values()))
-                  .build();
-            });
+        .thenApply(parts -> {
+          for (int id : request.getRangesList()) {
+            if (!parts.containsKey(id)) {
+              throw RangeOwners.unavailable(id);
+            }
+          }
+          return ListRangeIncidentsResponse.newBuilder().setListed(merged(parts.values())).build();
+        });
   }
 
   static ListIncidentsResponse of(NamespaceDefinition namespace, RuleStates states) {

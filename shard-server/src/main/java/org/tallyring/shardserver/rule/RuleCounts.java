@@ -210,10 +210,9 @@ final class RuleCounts {
         variances.put(ByteString.EMPTY, interval, Variances.of(group));
         group
             .getRowsList()
-            .forEach(
-                row ->
-                    variances.put(
-                        row.getKey(), interval, Variances.of(Longs.toArray(row.getCountsList()))));
+            .forEach(row ->
+                variances.put(
+                    row.getKey(), interval, Variances.of(Longs.toArray(row.getCountsList()))));
       }
     }
     return variances;
@@ -232,10 +231,8 @@ final class RuleCounts {
         rank(rangeId, Slices.scan(column(), periods(intervals)).addAllKeys(keys)).getGroupsList()) {
       group
           .getRowsList()
-          .forEach(
-              row ->
-                  counts.put(
-                      row.getKey(), intervals.get(group.getId().getSlice()), row.getValue()));
+          .forEach(row ->
+              counts.put(row.getKey(), intervals.get(group.getId().getSlice()), row.getValue()));
     }
     return counts;
   }

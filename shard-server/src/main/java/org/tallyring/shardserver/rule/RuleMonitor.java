@@ -137,11 +137,10 @@ public final class RuleMonitor implements AutoCloseable {
       if (sampling.compareAndSet(false, true)) {
         sample();
       }
-      thread.execute(
-          () -> {
-            checkScheduled(namespace);
-            schedule(MIN_PAUSE_MILLIS);
-          });
+      thread.execute(() -> {
+        checkScheduled(namespace);
+        schedule(MIN_PAUSE_MILLIS);
+      });
     }
     catalog = view.namespaces();
   }

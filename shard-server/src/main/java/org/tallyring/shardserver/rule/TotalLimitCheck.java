@@ -72,16 +72,14 @@ final class TotalLimitCheck implements RuleCheck {
       // The range reports only the end of the last open incident.
       incidents.values().stream()
           .filter(incident -> incident.getStatus() == Incident.Status.STATUS_OPEN)
-          .forEach(
-              incident ->
-                  outcome.addChanges(
-                      new WindowReading(
-                              ByteString.EMPTY,
-                              latest,
-                              counts.totals(List.of(latest)).applyAsLong(latest))
-                          .end(windows, incident)
-                          .setAdded(
-                              incident.toBuilder().setStatus(Incident.Status.STATUS_CLOSED))));
+          .forEach(incident ->
+              outcome.addChanges(
+                  new WindowReading(
+                          ByteString.EMPTY,
+                          latest,
+                          counts.totals(List.of(latest)).applyAsLong(latest))
+                      .end(windows, incident)
+                      .setAdded(incident.toBuilder().setStatus(Incident.Status.STATUS_CLOSED))));
     }
   }
 

@@ -50,14 +50,13 @@ final class UptimeTracker {
     boolean up =
         !disksAreFull.getAsBoolean()
             && view.ranges().stream()
-                .allMatch(
-                    range -> {
-                      Member owner = view.members().get(range.getOwner());
-                      return range.getServing()
-                          && owner != null
-                          && owner.getUnwritableRangesCount() == 0
-                          && !suspected.contains(owner.getId());
-                    });
+                .allMatch(range -> {
+                  Member owner = view.members().get(range.getOwner());
+                  return range.getServing()
+                      && owner != null
+                      && owner.getUnwritableRangesCount() == 0
+                      && !suspected.contains(owner.getId());
+                });
     long since =
         at(nowMillis)
             .filter(uptime -> epochs == epochsBefore)

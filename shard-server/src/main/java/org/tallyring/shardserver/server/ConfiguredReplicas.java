@@ -41,12 +41,11 @@ final class ConfiguredReplicas {
               .list()
               .thenCompose(
                   all -> store.update(stored -> ReplicaSetting.raised(stored, replicas, all)))
-              .whenComplete(
-                  (stored, failure) -> {
-                    if (failure != null) {
-                      report(String.valueOf(Errors.unwrap(failure).getMessage()));
-                    }
-                  });
+              .whenComplete((stored, failure) -> {
+                if (failure != null) {
+                  report(String.valueOf(Errors.unwrap(failure).getMessage()));
+                }
+              });
     } else {
       update = store.update(stored -> ReplicaSetting.raised(stored, replicas));
     }

@@ -49,14 +49,13 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
   @Override
   public CompletableFuture<TellTimeResponse> heartbeat(Member peer) {
     return tellTime(heartbeats, peer.getAddress())
-        .whenComplete(
-            (time, failure) -> {
-              // TCP's backoff would hide the repair of a link for as long as it was broken.
-              if (failure != null
-                  && Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                heartbeats.disconnect(peer.getAddress());
-              }
-            });
+        .whenComplete((time, failure) -> {
+          // TCP's backoff would hide the repair of a link for as long as it was broken.
+          if (failure != null
+              && Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            heartbeats.disconnect(peer.getAddress());
+          }
+        });
   }
 
   @Override

@@ -167,16 +167,15 @@ public final class Shard implements AutoCloseable {
     lifecycle = starting;
     coordination
         .watch()
-        .listen(
-            view -> {
-              journals.allowFormat(Math.min(view.format(), StorageFormat.LATEST));
-              journals.setReplicas(ReplicaSetting.of(view.maintenance()));
-              formats.follow();
-              replicas.follow();
-              clocks.follow(view);
-              ranges.reconcile(view);
-              starting.follow(view);
-            });
+        .listen(view -> {
+          journals.allowFormat(Math.min(view.format(), StorageFormat.LATEST));
+          journals.setReplicas(ReplicaSetting.of(view.maintenance()));
+          formats.follow();
+          replicas.follow();
+          clocks.follow(view);
+          ranges.reconcile(view);
+          starting.follow(view);
+        });
     coordination.listenToSession(starting::onSession);
     starting.join();
     controller.start();

@@ -34,25 +34,23 @@ final class ShardDrain {
       Drains drains = new Drains(coordination);
       drains.add(shardId).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
       log.info("{}: handing off its ranges before stopping", shardId);
-      coordination.listenToSession(
-          state -> {
-            if (state == SessionState.LOST) {
-              done.countDown();
-            }
-          });
+      coordination.listenToSession(state -> {
+        if (state == SessionState.LOST) {
+          done.countDown();
+        }
+      });
       coordination
           .watch()
-          .listen(
-              view -> {
-                if (view.rangesOwnedOrAssigned(shardId) == 0
-                    || view.otherEligibleShards(shardId).isEmpty()) {
-                  done.countDown();
-                } else if (!view.draining().contains(shardId)) {
-                  // An operator can cancel the drain, but not the shutdown. After a failure, the
-                  // next view retries.
-                  var unused = drains.add(shardId);
-                }
-              });
+          .listen(view -> {
+            if (view.rangesOwnedOrAssigned(shardId) == 0
+                || view.otherEligibleShards(shardId).isEmpty()) {
+              done.countDown();
+            } else if (!view.draining().contains(shardId)) {
+              // An operator can cancel the drain, but not the shutdown. After a failure, the
+              // next view retries.
+              var unused = drains.add(shardId);
+            }
+          });
       if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
         log.warn(
             "{}: stopping with {} ranges not handed off after"

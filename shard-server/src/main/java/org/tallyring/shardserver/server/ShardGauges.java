@@ -172,10 +172,9 @@ final class ShardGauges {
 
   private static double ofHolds(Shard shard, ToDoubleBiFunction<RangeRecord, JournalHold> value) {
     return shard.view().ranges().stream()
-        .flatMapToDouble(
-            range ->
-                range.getHoldsMap().values().stream()
-                    .mapToDouble(hold -> value.applyAsDouble(range, hold)))
+        .flatMapToDouble(range ->
+            range.getHoldsMap().values().stream()
+                .mapToDouble(hold -> value.applyAsDouble(range, hold)))
         .max()
         .orElse(0);
   }

@@ -79,15 +79,14 @@ final class WriteOutages {
   /** How many ranges of the cluster have no live owner that can write to them. */
   long inCluster(ClusterView view) {
     return IntStream.range(0, view.ranges().size())
-        .filter(
-            rangeId -> {
-              RangeRecord record = view.ranges().get(rangeId);
-              Member owner = view.members().get(record.getOwner());
-              return owner == null
-                  || !record.getServing()
-                  || owner.getUnwritableRangesList().contains(rangeId)
-                  || unwritable.contains(rangeId);
-            })
+        .filter(rangeId -> {
+          RangeRecord record = view.ranges().get(rangeId);
+          Member owner = view.members().get(record.getOwner());
+          return owner == null
+              || !record.getServing()
+              || owner.getUnwritableRangesList().contains(rangeId)
+              || unwritable.contains(rangeId);
+        })
         .count();
   }
 }

@@ -292,14 +292,12 @@ public final class NamedSnapshots {
 
   private void deleteLedgers(NamedSnapshot snapshot) {
     Stream.concat(snapshot.getPendingLedgerIdsList().stream(), ledgersOf(snapshot.getPartsList()))
-        .forEach(
-            ledgerId -> {
-              var unused =
-                  archive
-                      .delete(ledgerId)
-                      .whenComplete(
-                          (done, failure) -> logCleanupFailure(snapshot.getName(), failure));
-            });
+        .forEach(ledgerId -> {
+          var unused =
+              archive
+                  .delete(ledgerId)
+                  .whenComplete((done, failure) -> logCleanupFailure(snapshot.getName(), failure));
+        });
   }
 
   private static Stream<Long> ledgersOf(List<NamedSnapshotPart> parts) {

@@ -30,15 +30,14 @@ final class PacedCall<T> {
   /** Runs a task that responds to a call on another thread, and then ends the call. */
   static <T> void run(StreamObserver<T> call, Executor executor, Consumer<PacedCall<T>> task) {
     PacedCall<T> paced = new PacedCall<>((ServerCallStreamObserver<T>) call);
-    executor.execute(
-        () -> {
-          try {
-            task.accept(paced);
-            paced.end();
-          } catch (RuntimeException e) {
-            paced.fail(e);
-          }
-        });
+    executor.execute(() -> {
+      try {
+        task.accept(paced);
+        paced.end();
+      } catch (RuntimeException e) {
+        paced.fail(e);
+      }
+    });
   }
 
   private synchronized void wake() {

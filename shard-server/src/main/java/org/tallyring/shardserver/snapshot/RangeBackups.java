@@ -136,12 +136,9 @@ public final class RangeBackups {
                 .build());
         CapturedSnapshot state = cut.state();
         if (state != null) {
-          state.write(
-              chunk ->
-                  call.send(
-                      BackUpRangeResponse.newBuilder()
-                          .setState(ByteString.copyFrom(chunk))
-                          .build()));
+          state.write(chunk ->
+              call.send(
+                  BackUpRangeResponse.newBuilder().setState(ByteString.copyFrom(chunk)).build()));
           state.files().forEach(this::sendFile);
         }
       } catch (HistoryException e) {

@@ -116,13 +116,12 @@ public final class RangeSnapshots {
     }
     SnapshotArchive.PartWriter writer = createPart(request, cut.epoch());
     try {
-      state.write(
-          chunk -> {
-            if (call.isCancelled()) {
-              throw PacedCall.cancellation();
-            }
-            writer.append(chunk);
-          });
+      state.write(chunk -> {
+        if (call.isCancelled()) {
+          throw PacedCall.cancellation();
+        }
+        writer.append(chunk);
+      });
       return part.setLedger(writer.finish(cut.upTo())).build();
     } catch (HistoryException | CompletionException e) {
       writer.abandon();
@@ -171,18 +170,17 @@ public final class RangeSnapshots {
         .append(
             JournalEntry.newBuilder().setNamespaceRestored(request.getPiece()).build(),
             engine -> engine.reads().restoredUpTo(uid))
-        .thenApply(
-            restoredUpTo -> {
-              if (RangeOwners.served(rangeId, restoredUpTo) < sequence) {
-                throw Errors.of(
-                    Code.FAILED_PRECONDITION,
-                    ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
-                    "cannot apply the snapshot to range "
-                        + rangeId
-                        + ": its counts do not match the metrics of its namespace");
-              }
-              return StageNamespaceResponse.getDefaultInstance();
-            });
+        .thenApply(restoredUpTo -> {
+          if (RangeOwners.served(rangeId, restoredUpTo) < sequence) {
+            throw Errors.of(
+                Code.FAILED_PRECONDITION,
+                ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
+                "cannot apply the snapshot to range "
+                    + rangeId
+                    + ": its counts do not match the metrics of its namespace");
+          }
+          return StageNamespaceResponse.getDefaultInstance();
+        });
   }
 
   /** Activates or discards the staged data. */

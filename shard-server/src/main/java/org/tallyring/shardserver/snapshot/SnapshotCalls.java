@@ -93,16 +93,15 @@ public final class SnapshotCalls {
     return new StreamObserver<>() {
       @Override
       public void onNext(ImportSnapshotRequest block) {
-        inOrder.execute(
-            () -> {
-              try {
-                paced.sendProgress(importer.receive(block));
-                caller.request(1);
-              } catch (RuntimeException e) {
-                importer.abandon();
-                paced.fail(e);
-              }
-            });
+        inOrder.execute(() -> {
+          try {
+            paced.sendProgress(importer.receive(block));
+            caller.request(1);
+          } catch (RuntimeException e) {
+            importer.abandon();
+            paced.fail(e);
+          }
+        });
       }
 
       @Override
@@ -112,11 +111,10 @@ public final class SnapshotCalls {
 
       @Override
       public void onCompleted() {
-        inOrder.execute(
-            () -> {
-              importer.abandon();
-              paced.end();
-            });
+        inOrder.execute(() -> {
+          importer.abandon();
+          paced.end();
+        });
       }
     };
   }

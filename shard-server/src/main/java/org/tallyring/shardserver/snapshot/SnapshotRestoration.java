@@ -225,17 +225,15 @@ public final class SnapshotRestoration {
     Calls.mapStoreFailure(
             namespaces
                 .compareAndSet(stored.version(), wanted)
-                .exceptionallyCompose(
-                    failure ->
-                        namespaces
-                            .read(wanted.getName())
-                            .thenApply(
-                                now -> {
-                                  if (now.value().getUid() != wanted.getUid()) {
-                                    throw NamedSnapshots.conflict("namespace " + wanted.getName());
-                                  }
-                                  return now;
-                                })))
+                .exceptionallyCompose(failure ->
+                    namespaces
+                        .read(wanted.getName())
+                        .thenApply(now -> {
+                          if (now.value().getUid() != wanted.getUid()) {
+                            throw NamedSnapshots.conflict("namespace " + wanted.getName());
+                          }
+                          return now;
+                        })))
         .join();
   }
 

@@ -156,11 +156,8 @@ final class Diagnosis {
     } else {
       Maps.filterValues(seen.zooKeeper(), serving -> !serving)
           .keySet()
-          .forEach(
-              address ->
-                  add(
-                      Problem.ZOOKEEPER_DOWN.of(
-                          "the ZooKeeper server is not in the quorum", address)));
+          .forEach(address ->
+              add(Problem.ZOOKEEPER_DOWN.of("the ZooKeeper server is not in the quorum", address)));
     }
   }
 
@@ -358,17 +355,14 @@ final class Diagnosis {
             hold.getNamespace(), JournalHolds.used(range, hold, seen.nowMillis()), Math::max);
       }
     }
-    archiveLags.forEach(
-        (namespace, used) -> {
-          String state =
-              used < 1
-                  ? "has used over half of its --retain, after which it gets a gap"
-                  : "has exceeded its --retain, so it may have a gap";
-          if (used > MAX_ARCHIVE_LAG) {
-            add(
-                Problem.ARCHIVE_LAGS.of(
-                    "an event archive of namespace " + namespace + " " + state));
-          }
-        });
+    archiveLags.forEach((namespace, used) -> {
+      String state =
+          used < 1
+              ? "has used over half of its --retain, after which it gets a gap"
+              : "has exceeded its --retain, so it may have a gap";
+      if (used > MAX_ARCHIVE_LAG) {
+        add(Problem.ARCHIVE_LAGS.of("an event archive of namespace " + namespace + " " + state));
+      }
+    });
   }
 }

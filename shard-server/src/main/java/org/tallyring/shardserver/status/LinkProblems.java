@@ -30,15 +30,14 @@ final class LinkProblems {
       }
     }
     seen.probation()
-        .forEach(
-            (id, failures) -> {
-              impaired.add(id);
-              problems.add(
-                  Problem.NODE_FLAPPING.of(
-                      "it is on probation after %s, and gets no ranges until it has been stable"
-                          .formatted(failures == 1 ? "a failure" : failures + " recent failures"),
-                      id));
-            });
+        .forEach((id, failures) -> {
+          impaired.add(id);
+          problems.add(
+              Problem.NODE_FLAPPING.of(
+                  "it is on probation after %s, and gets no ranges until it has been stable"
+                      .formatted(failures == 1 ? "a failure" : failures + " recent failures"),
+                  id));
+        });
   }
 
   private void addLink(LinkFaults.Report link) {

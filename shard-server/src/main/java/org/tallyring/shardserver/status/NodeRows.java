@@ -36,9 +36,8 @@ final class NodeRows {
     seen.bookies().forEach(nodes::addBookie);
     if (nodes.rows.values().stream().noneMatch(row -> row.getRolesList().contains(ZOOKEEPER))) {
       seen.zooKeeper()
-          .forEach(
-              (address, serving) ->
-                  nodes.row(address, ZOOKEEPER).setAddress(address).setState(serving ? UP : DOWN));
+          .forEach((address, serving) ->
+              nodes.row(address, ZOOKEEPER).setAddress(address).setState(serving ? UP : DOWN));
     }
     return nodes.rows.values().stream().map(NodeStatus.Builder::build).toList();
   }

@@ -60,10 +60,9 @@ record Observations(
 
   List<Bookie> writableBookies() {
     return bookies.stream()
-        .filter(
-            bookie ->
-                bookie.getState() == BookieState.BOOKIE_STATE_WRITABLE
-                    && disks.containsKey(bookie.getId()))
+        .filter(bookie ->
+            bookie.getState() == BookieState.BOOKIE_STATE_WRITABLE
+                && disks.containsKey(bookie.getId()))
         .toList();
   }
 

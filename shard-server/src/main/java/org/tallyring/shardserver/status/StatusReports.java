@@ -82,19 +82,18 @@ public final class StatusReports {
     CompletableFuture<List<Bookie>> listed = listBookies();
     CompletableFuture<Map<String, DiskSpace>> disks = listed.thenCompose(bookies::disks);
     return CompletableFuture.allOf(reports, zooKeeper, disks)
-        .thenApply(
-            done ->
-                new Observations(
-                    observer.shardId,
-                    observer.standalone,
-                    clock.millis(),
-                    view,
-                    isConnected(),
-                    reports.join(),
-                    listed.join(),
-                    disks.join(),
-                    zooKeeper.join(),
-                    observer.probation.get()))
+        .thenApply(done ->
+            new Observations(
+                observer.shardId,
+                observer.standalone,
+                clock.millis(),
+                view,
+                isConnected(),
+                reports.join(),
+                listed.join(),
+                disks.join(),
+                zooKeeper.join(),
+                observer.probation.get()))
         .thenApply(seen -> SurvivalCheck.addTo(Diagnosis.of(observer.cluster, seen), seen));
   }
 
@@ -124,10 +123,9 @@ public final class StatusReports {
         shard.getId().equals(observer.shardId)
             ? read(request)
             : peers.call(shard, AdminServiceGrpc.getGetStatusMethod(), request, TIMEOUT_SECONDS);
-    return report.handle(
-        (status, failure) ->
-            failure != null && Status.fromThrowable(failure).getCode() == Code.RESOURCE_EXHAUSTED
-                ? GetStatusResponse.getDefaultInstance()
-                : status);
+    return report.handle((status, failure) ->
+        failure != null && Status.fromThrowable(failure).getCode() == Code.RESOURCE_EXHAUSTED
+            ? GetStatusResponse.getDefaultInstance()
+            : status);
   }
 }

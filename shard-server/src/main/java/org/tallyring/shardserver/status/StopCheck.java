@@ -49,9 +49,8 @@ record StopCheck(
     return failures
         .without(List.of(node))
         .map(lack -> lack.describe(1))
-        .or(
-            () ->
-                Optional.of("ranges are moving")
-                    .filter(moving -> node.getRanges() > 0 && rangesToMove > 0));
+        .or(() ->
+            Optional.of("ranges are moving")
+                .filter(moving -> node.getRanges() > 0 && rangesToMove > 0));
   }
 }

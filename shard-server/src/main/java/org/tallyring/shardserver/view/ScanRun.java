@@ -204,12 +204,10 @@ final class ScanRun {
   private boolean isMaintained() {
     return scan.isMaintainable()
         && Namespaces.metric(namespace, scan.plan().getColumns(0).getMetric())
-            .filter(
-                metric ->
-                    Values.areKeptBy(metric)
-                        || metric.hasFixedWindow()
-                        || metric.getStrategyCase()
-                            == MetricDefinition.StrategyCase.STRATEGY_NOT_SET)
+            .filter(metric ->
+                Values.areKeptBy(metric)
+                    || metric.hasFixedWindow()
+                    || metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET)
             .isPresent();
   }
 
@@ -254,12 +252,11 @@ final class ScanRun {
     return step == null
         ? CompletableFuture.completedFuture(null)
         : step.get()
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    pending.clear();
-                  }
-                })
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                pending.clear();
+              }
+            })
             .thenCompose(done -> next());
   }
 
@@ -274,11 +271,10 @@ final class ScanRun {
     CompletableFuture<Boolean> other = view.refreshes.putIfAbsent(range.rangeId(), own);
     if (other == null) {
       return evaluate(range, view, 1)
-          .whenComplete(
-              (done, failure) -> {
-                view.refreshes.remove(range.rangeId());
-                own.complete(failure != null && cancelled.getAsBoolean());
-              });
+          .whenComplete((done, failure) -> {
+            view.refreshes.remove(range.rangeId());
+            own.complete(failure != null && cancelled.getAsBoolean());
+          });
     }
     return other.thenComposeAsync(
         abandoned -> {
@@ -312,25 +308,23 @@ final class ScanRun {
                   ? null
                   : reads.view(uid, part.view().scan(), this::checkpoint).rows(part.view(), keys);
           return Optional.ofNullable(rows)
-              .map(
-                  found ->
-                      ScanResponse.newBuilder()
-                          .addRanges(version(range))
-                          .setAsOfMillis(shard.clock.millis())
-                          .addGroups(ScanGroup.newBuilder().addAllRows(found))
-                          .build());
+              .map(found ->
+                  ScanResponse.newBuilder()
+                      .addRanges(version(range))
+                      .setAsOfMillis(shard.clock.millis())
+                      .addGroups(ScanGroup.newBuilder().addAllRows(found))
+                      .build());
         };
     return Loop.inlineIfIdle(() -> range.read(read))
-        .thenCompose(
-            found -> {
-              if (found != null && found.isEmpty()) {
-                return evaluate(range, null, 1);
-              }
-              if (found != null) {
-                deliver(found.orElseThrow());
-              }
-              return CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(found -> {
+          if (found != null && found.isEmpty()) {
+            return evaluate(range, null, 1);
+          }
+          if (found != null) {
+            deliver(found.orElseThrow());
+          }
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   /** Delivers nothing if the range is not served here. */
@@ -352,21 +346,20 @@ final class ScanRun {
                       },
                       this::onPool);
             })
-        .exceptionallyCompose(
-            thrown -> {
-              Throwable failure = Errors.unwrap(thrown);
-              if (!(failure instanceof HistoryException)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              return attempt < ATTEMPTS
-                  ? evaluate(range, view, attempt + 1)
-                  : CompletableFuture.failedFuture(
-                      Errors.retryable(
-                          Status.Code.UNAVAILABLE,
-                          ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
-                          failure.getMessage() + ". Retry, and check the bookies if this persists",
-                          RETRY_DELAY));
-            });
+        .exceptionallyCompose(thrown -> {
+          Throwable failure = Errors.unwrap(thrown);
+          if (!(failure instanceof HistoryException)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          return attempt < ATTEMPTS
+              ? evaluate(range, view, attempt + 1)
+              : CompletableFuture.failedFuture(
+                  Errors.retryable(
+                      Status.Code.UNAVAILABLE,
+                      ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
+                      failure.getMessage() + ". Retry, and check the bookies if this persists",
+                      RETRY_DELAY));
+        });
   }
 
   /** Runs on the range's writer, and returns the work that is left for the pool. */

@@ -191,12 +191,11 @@ final class Views {
         byShape.get(key.shape).stream()
             .filter(other -> scan.isMaintainable() && scan.slideMillis(other.scan).isPresent())
             .min(Comparator.comparingLong(other -> scan.slideMillis(other.scan).orElseThrow()));
-    previous.ifPresent(
-        other -> {
-          view.parts.putAll(other.parts);
-          view.neededBytes = other.neededBytes;
-          other.superseded = true;
-        });
+    previous.ifPresent(other -> {
+      view.parts.putAll(other.parts);
+      view.neededBytes = other.neededBytes;
+      other.superseded = true;
+    });
     byShape.put(key.shape, view);
     holders.put(key, view);
     use(key, nowMillis);
@@ -313,13 +312,12 @@ final class Views {
   }
 
   private void dropParts(View view, Predicate<Moment> dropped) {
-    view.parts.forEach(
-        (range, part) -> {
-          if (dropped.test(part.moment)) {
-            view.parts.remove(range);
-            part.view.forEachPart(this::release);
-          }
-        });
+    view.parts.forEach((range, part) -> {
+      if (dropped.test(part.moment)) {
+        view.parts.remove(range);
+        part.view.forEachPart(this::release);
+      }
+    });
   }
 
   private void trim() {

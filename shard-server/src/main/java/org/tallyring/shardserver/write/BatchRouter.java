@@ -117,15 +117,14 @@ public final class BatchRouter {
     }
 
     return route(request.getSessionId(), batch, Sender.PATIENT, true)
-        .thenApply(
-            response -> {
-              if (response.hasError()) {
-                throw Errors.fromProto(response.getError());
-              }
-              return RecordRecoveredResponse.newBuilder()
-                  .addAllDuplicateRows(response.getDuplicateRowsList())
-                  .build();
-            });
+        .thenApply(response -> {
+          if (response.hasError()) {
+            throw Errors.fromProto(response.getError());
+          }
+          return RecordRecoveredResponse.newBuilder()
+              .addAllDuplicateRows(response.getDuplicateRowsList())
+              .build();
+        });
   }
 
   /** Routes a batch from another shard, without forwarding it again. */

@@ -54,12 +54,11 @@ record Conversion(
       if (amounts.isEmpty() && !empty.contains(index)) {
         rows.add(index);
       }
-      amounts.forEach(
-          (name, amount) -> {
-            if (hasRow(Namespaces.metric(namespace, name).orElseThrow(), amount)) {
-              rows.add(index);
-            }
-          });
+      amounts.forEach((name, amount) -> {
+        if (hasRow(Namespaces.metric(namespace, name).orElseThrow(), amount)) {
+          rows.add(index);
+        }
+      });
     }
     return rows;
   }

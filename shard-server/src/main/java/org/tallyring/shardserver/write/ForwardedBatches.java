@@ -82,9 +82,8 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
     router
         .receiveForwarded(
             request.getSessionId(), batch, new Sender(deadline, responses::isCancelled))
-        .whenComplete(
-            (response, failure) ->
-                context.execute(() -> respond(request.getNumber(), response, failure)));
+        .whenComplete((response, failure) ->
+            context.execute(() -> respond(request.getNumber(), response, failure)));
   }
 
   private void respond(
@@ -135,11 +134,10 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   /** Closes the stream gracefully: batches in flight get responses, and later ones are ignored. */
   public void end() {
-    context.execute(
-        () -> {
-          ending = true;
-          endIfDrained();
-        });
+    context.execute(() -> {
+      ending = true;
+      endIfDrained();
+    });
   }
 
   private void endIfDrained() {

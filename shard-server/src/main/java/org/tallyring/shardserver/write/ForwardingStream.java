@@ -138,16 +138,15 @@ final class ForwardingStream {
 
   /** Uses the root context, so that the stream is not cancelled with the call that opened it. */
   private void open(Outgoing opening) {
-    Context.ROOT.run(
-        () -> {
-          RangeServiceStub stub = stubs.get();
-          ClientCalls.asyncBidiStreamingCall(
-              stub.getChannel()
-                  .newCall(
-                      RangeServiceGrpc.getRecordForwardedMethod(),
-                      opening.departure.with(stub.getCallOptions())),
-              opening);
-        });
+    Context.ROOT.run(() -> {
+      RangeServiceStub stub = stubs.get();
+      ClientCalls.asyncBidiStreamingCall(
+          stub.getChannel()
+              .newCall(
+                  RangeServiceGrpc.getRecordForwardedMethod(),
+                  opening.departure.with(stub.getCallOptions())),
+          opening);
+    });
   }
 
   private void onResponse(RecordForwardedResponse response) {
@@ -250,34 +249,30 @@ final class ForwardingStream {
 
     @Override
     public void onNext(RecordForwardedResponse response) {
-      context.execute(
-          () -> {
-            onResponse(response);
-            response.getTogetherList().forEach(ForwardingStream.this::onResponse);
-          });
+      context.execute(() -> {
+        onResponse(response);
+        response.getTogetherList().forEach(ForwardingStream.this::onResponse);
+      });
     }
 
     @Override
     public void onError(Throwable failure) {
       String reason = String.valueOf(failure.getMessage());
-      context.execute(
-          () ->
-              onStreamEnded(
-                  this, departure.wasPossible() ? noResponse(reason) : unreachable(reason)));
+      context.execute(() ->
+          onStreamEnded(this, departure.wasPossible() ? noResponse(reason) : unreachable(reason)));
     }
 
     @Override
     public void onCompleted() {
-      context.execute(
-          () ->
-              onStreamEnded(
-                  this,
-                  BatchResponses.refused(
-                      Errors.retryable(
-                          Code.UNAVAILABLE,
-                          ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
-                          "shard at " + address + " no longer accepts batches. Retry",
-                          RETRY_DELAY))));
+      context.execute(() ->
+          onStreamEnded(
+              this,
+              BatchResponses.refused(
+                  Errors.retryable(
+                      Code.UNAVAILABLE,
+                      ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
+                      "shard at " + address + " no longer accepts batches. Retry",
+                      RETRY_DELAY))));
     }
   }
 }

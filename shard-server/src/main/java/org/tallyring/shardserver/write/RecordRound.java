@@ -140,21 +140,20 @@ final class RecordRound {
     ReceivedBatch batch = (lookup ? first.lookup() : first.batch()).withSequence(sequence);
     return attempt(first, batch, Marks.isResent(call.request()))
         .exceptionally(failure -> PartResult.unknown(Calls.toStatus(failure)))
-        .thenCompose(
-            result -> {
-              List<RangeBatch> rest = new ArrayList<>(parts);
-              Part decided =
-                  rest.remove(rest.size() > 1 && result.countedOtherThan(first) ? 1 : 0).part();
-              results.put(decided, result);
-              if (result.counts()) {
-                counted.add(decided);
-              } else if (!rest.isEmpty()) {
-                results.put(rest.remove(0).part(), result.skipNext());
-              }
-              return rest.isEmpty()
-                  ? CompletableFuture.completedFuture(null)
-                  : sendInOrder(rest, lookup, results);
-            });
+        .thenCompose(result -> {
+          List<RangeBatch> rest = new ArrayList<>(parts);
+          Part decided =
+              rest.remove(rest.size() > 1 && result.countedOtherThan(first) ? 1 : 0).part();
+          results.put(decided, result);
+          if (result.counts()) {
+            counted.add(decided);
+          } else if (!rest.isEmpty()) {
+            results.put(rest.remove(0).part(), result.skipNext());
+          }
+          return rest.isEmpty()
+              ? CompletableFuture.completedFuture(null)
+              : sendInOrder(rest, lookup, results);
+        });
   }
 
   private CompletableFuture<PartResult> attempt(

@@ -91,11 +91,10 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   public void onNext(EncodedStreamRequest request) {
     int batches = 1 + request.getTogetherCount();
     AtomicInteger remaining = new AtomicInteger(batches);
-    context.execute(
-        () -> {
-          inFlightBatches += batches;
-          coalesceResponses |= batches > 1;
-        });
+    context.execute(() -> {
+      inFlightBatches += batches;
+      coalesceResponses |= batches > 1;
+    });
     Loop.together(
         request.getSerializedSize(),
         () -> {
@@ -108,10 +107,8 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
     ReceivedBatch batch = BatchRouter.parse(request.getBatch());
     boolean blind = authorization != null && authorization.caller().writesBlind(batch.namespace());
     send(request.getSessionId(), blind ? batch.asBlind() : batch)
-        .whenComplete(
-            (response, failure) ->
-                context.execute(
-                    () -> respond(response, failure, remaining.decrementAndGet() == 0)));
+        .whenComplete((response, failure) ->
+            context.execute(() -> respond(response, failure, remaining.decrementAndGet() == 0)));
   }
 
   private CompletableFuture<RecordStreamResponse> send(ByteString session, ReceivedBatch batch) {
@@ -206,14 +203,13 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
 
   @Override
   public void onCompleted() {
-    context.execute(
-        () -> {
-          inputEnded = true;
-          if (inFlightBatches == 0 && !ended) {
-            ended = true;
-            responses.onCompleted();
-          }
-        });
+    context.execute(() -> {
+      inputEnded = true;
+      if (inFlightBatches == 0 && !ended) {
+        ended = true;
+        responses.onCompleted();
+      }
+    });
   }
 
   private void end() {

@@ -244,10 +244,9 @@ final class RowOutcomes {
             .setLeftOut(countOf(RowOutcome.ROW_OUTCOME_LEFT_OUT))
             .setInDoubt(countOf(RowOutcome.ROW_OUTCOME_IN_DOUBT))
             .setCountedRows(
-                rows(
-                    outcome ->
-                        outcome == RowOutcome.ROW_OUTCOME_APPLIED
-                            || outcome == RowOutcome.ROW_OUTCOME_DUPLICATE))
+                rows(outcome ->
+                    outcome == RowOutcome.ROW_OUTCOME_APPLIED
+                        || outcome == RowOutcome.ROW_OUTCOME_DUPLICATE))
             .setInDoubtRows(rows(RowOutcome.ROW_OUTCOME_IN_DOUBT::equals));
     Status reported = failure;
     for (int bytes = failure.getMessageBytes().size() / 2;

@@ -98,21 +98,18 @@ public final class RowRecorder {
     }
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::namespaceOf)
-        .whenComplete(
-            (namespace, failure) -> {
-              if (failure != null) {
-                meters.rejected(
-                    Errors.reasonOf(Calls.toStatus(failure)), request.getIncrementsCount());
-              }
-            })
+        .whenComplete((namespace, failure) -> {
+          if (failure != null) {
+            meters.rejected(Errors.reasonOf(Calls.toStatus(failure)), request.getIncrementsCount());
+          }
+        })
         .thenCompose(namespace -> attempt(request, namespace, sender))
-        .thenApply(
-            outcomes -> {
-              if (!request.getPartial()) {
-                outcomes.failIfRejected();
-              }
-              return outcomes.response(request.getOutcomesByRow() || request.getPartial());
-            });
+        .thenApply(outcomes -> {
+          if (!request.getPartial()) {
+            outcomes.failIfRejected();
+          }
+          return outcomes.response(request.getOutcomesByRow() || request.getPartial());
+        });
   }
 
   /** Maps a request id in text form as an event id is mapped, so a UUID is the same as in REST. */
@@ -172,11 +169,10 @@ public final class RowRecorder {
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));
     }
     return (request.getPartial() ? sendRounds(0, call) : sendIfValid(call))
-        .thenCompose(
-            sent ->
-                call.outcomes().hadPartialAttempt()
-                    ? attempt(request.toBuilder().setPartial(true).build(), namespace, sender)
-                    : unchanged.addTo(call).thenApply(done -> call.outcomes()));
+        .thenCompose(sent ->
+            call.outcomes().hadPartialAttempt()
+                ? attempt(request.toBuilder().setPartial(true).build(), namespace, sender)
+                : unchanged.addTo(call).thenApply(done -> call.outcomes()));
   }
 
   /** Sends the increments that have no outcome. Completes when all have one. */
@@ -207,11 +203,10 @@ public final class RowRecorder {
         !violations.isEmpty() && call.fingerprint() != 0
             ? round.lookUp(parts)
             : CompletableFuture.completedFuture(parts);
-    return uncounted.thenCompose(
-        rest ->
-            rejectInvalid(rest, violations, call)
-                ? CompletableFuture.completedFuture(null)
-                : round.send(rest));
+    return uncounted.thenCompose(rest ->
+        rejectInvalid(rest, violations, call)
+            ? CompletableFuture.completedFuture(null)
+            : round.send(rest));
   }
 
   private static Set<String> metrics(RecordRequest request) {

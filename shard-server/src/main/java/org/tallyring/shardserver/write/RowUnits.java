@@ -115,14 +115,13 @@ final class RowUnits {
   private static long weighted(int row, long delta, double weight) throws InvalidIncrement {
     boolean valid = Sampling.isWeight(weight);
     return (valid ? Sampling.weighted(delta, weight) : OptionalLong.empty())
-        .orElseThrow(
-            () ->
-                invalid(
-                    ErrorReason.ERROR_REASON_BAD_DELTA,
-                    row,
-                    "sample_weight",
-                    Double.toString(weight),
-                    valid ? Sampling.PRODUCT_RULE : Sampling.WEIGHT_RULE));
+        .orElseThrow(() ->
+            invalid(
+                ErrorReason.ERROR_REASON_BAD_DELTA,
+                row,
+                "sample_weight",
+                Double.toString(weight),
+                valid ? Sampling.PRODUCT_RULE : Sampling.WEIGHT_RULE));
   }
 
   private Increment.Builder invalid(Increment increment) {

@@ -107,21 +107,19 @@ record UnchangedCounts(
       var states =
           reader
               .quotas(namespace, read.metric, read.quota, keys)
-              .thenCompose(
-                  found ->
-                      protect(call, indexes.get(0), found.unprotected())
-                          .thenApply(sent -> found.byKey()));
+              .thenCompose(found ->
+                  protect(call, indexes.get(0), found.unprotected())
+                      .thenApply(sent -> found.byKey()));
       int scale = Namespaces.scale(namespace, read.metric);
       done =
           done.thenCompose(previous -> states)
-              .thenAccept(
-                  byKey -> {
-                    for (int i = 0; i < keys.size(); i++) {
-                      RowCount state = Objects.requireNonNull(byKey.get(keys.get(i)));
-                      call.outcomes()
-                          .setCount(indexes.get(i), state.toBuilder().setScale(scale).build());
-                    }
-                  })
+              .thenAccept(byKey -> {
+                for (int i = 0; i < keys.size(); i++) {
+                  RowCount state = Objects.requireNonNull(byKey.get(keys.get(i)));
+                  call.outcomes()
+                      .setCount(indexes.get(i), state.toBuilder().setScale(scale).build());
+                }
+              })
               .exceptionally(failure -> fail(call, indexes, failure));
     }
     return done;
@@ -146,13 +144,12 @@ record UnchangedCounts(
     Conversion asRows =
         new Conversion(call.conversion().namespace(), request, request, Map.of(), Set.of());
     return send.apply(new RecordCall(asRows, 0, 0, call.sender(), outcomes))
-        .thenRun(
-            () -> {
-              Status error = outcomes.error();
-              if (error != null) {
-                throw Errors.fromProto(error);
-              }
-            });
+        .thenRun(() -> {
+          Status error = outcomes.error();
+          if (error != null) {
+            throw Errors.fromProto(error);
+          }
+        });
   }
 
   private CompletableFuture<Void> read(RecordCall call, String metric, List<Integer> indexes) {
@@ -165,15 +162,13 @@ record UnchangedCounts(
     indexes.forEach(index -> request.addKeys(call.request().getIncrements(index).getKey()));
     return reader
         .counts(request.build())
-        .thenAccept(
-            found -> {
-              RowCount.Builder count = RowCount.newBuilder().setScale(found.getLabel().getScale());
-              for (int i = 0; i < indexes.size(); i++) {
-                call.outcomes()
-                    .setCount(
-                        indexes.get(i), count.setCount(found.getCounts(i).getCount()).build());
-              }
-            })
+        .thenAccept(found -> {
+          RowCount.Builder count = RowCount.newBuilder().setScale(found.getLabel().getScale());
+          for (int i = 0; i < indexes.size(); i++) {
+            call.outcomes()
+                .setCount(indexes.get(i), count.setCount(found.getCounts(i).getCount()).build());
+          }
+        })
         .exceptionally(failure -> fail(call, indexes, failure));
   }
 

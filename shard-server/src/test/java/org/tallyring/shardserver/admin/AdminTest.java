@@ -340,12 +340,9 @@ final class AdminTest {
     cluster
         .coordination
         .assignments()
-        .happensBeforeNext(
-            () ->
-                cluster.coordination.assign(
-                    cluster.coordination.assignment().value().toBuilder()
-                        .setReason("other")
-                        .build()));
+        .happensBeforeNext(() ->
+            cluster.coordination.assign(
+                cluster.coordination.assignment().value().toBuilder().setReason("other").build()));
     drain(SECOND);
 
     assertThat(cluster.coordination.assignment().value().getReason()).isEqualTo("other");

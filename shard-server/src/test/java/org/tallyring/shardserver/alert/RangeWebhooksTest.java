@@ -100,10 +100,9 @@ class RangeWebhooksTest {
 
   private static List<WebhookTarget> targets(Webhook... webhooks) {
     return List.of(webhooks).stream()
-        .map(
-            webhook ->
-                new WebhookTarget(
-                    Crossings.NAMESPACE, Crossings.UID, webhook, ByteString.copyFromUtf8("key")))
+        .map(webhook ->
+            new WebhookTarget(
+                Crossings.NAMESPACE, Crossings.UID, webhook, ByteString.copyFromUtf8("key")))
         .toList();
   }
 

@@ -466,12 +466,11 @@ final class ControllerTest {
     InMemoryCoordination leader = shards.get(0).coordination;
     cluster
         .assignments()
-        .happensBeforeNext(
-            () -> {
-              // The view hides the concurrent assignment, so only a read can find it.
-              leader.holdViews();
-              cluster.assign(allTo("shard-2"));
-            });
+        .happensBeforeNext(() -> {
+          // The view hides the concurrent assignment, so only a read can find it.
+          leader.holdViews();
+          cluster.assign(allTo("shard-2"));
+        });
     shards.get(2).coordination.expire();
     time.runAll();
 
@@ -822,12 +821,11 @@ final class ControllerTest {
     assertThat(dry.moving()).isZero();
     assertThat(dry.decisions())
         .last()
-        .satisfies(
-            decision -> {
-              assertThat(decision.getDecidedBy()).isEqualTo("shard-1");
-              assertThat(decision.getDecisionTime().getSeconds())
-                  .isEqualTo(DECIDED_AT.getEpochSecond());
-            });
+        .satisfies(decision -> {
+          assertThat(decision.getDecidedBy()).isEqualTo("shard-1");
+          assertThat(decision.getDecisionTime().getSeconds())
+              .isEqualTo(DECIDED_AT.getEpochSecond());
+        });
     assertThat(version()).isEqualTo(before);
 
     Rebalancing done = rebalance(controller, false);

@@ -115,10 +115,9 @@ public abstract class CoordinationContractTest extends CoordinationFixture {
 
     until(() -> heavier.equals(observer.watch().view().members().get("shard-1")));
     assertThat(views)
-        .allMatch(
-            view ->
-                Set.of(member("shard-1", 1), heavier).containsAll(view.members().values())
-                    && view.members().size() == 1);
+        .allMatch(view ->
+            Set.of(member("shard-1", 1), heavier).containsAll(view.members().values())
+                && view.members().size() == 1);
     assertThat(shard.sessionState()).isEqualTo(SessionState.CONNECTED);
   }
 
@@ -184,11 +183,10 @@ public abstract class CoordinationContractTest extends CoordinationFixture {
     endSession(earlier);
     later.membership().join(member("shard-1", 2).toBuilder().setZone("rack-1").build());
     // The replaced process has reconnected, and still receives views.
-    until(
-        () -> {
-          Member seen = earlier.watch().view().members().get("shard-1");
-          return seen != null && seen.getZone().equals("rack-1");
-        });
+    until(() -> {
+      Member seen = earlier.watch().view().members().get("shard-1");
+      return seen != null && seen.getZone().equals("rack-1");
+    });
 
     assertThat(states).containsExactly(SessionState.LOST);
     assertThat(earlier.sessionState()).isEqualTo(SessionState.LOST);
@@ -304,14 +302,12 @@ public abstract class CoordinationContractTest extends CoordinationFixture {
     Coordination shard = connect();
     shard
         .watch()
-        .listen(
-            view -> {
-              throw new IllegalStateException("view listener of a test");
-            });
-    shard.listenToSession(
-        state -> {
-          throw new IllegalStateException("session listener of a test");
+        .listen(view -> {
+          throw new IllegalStateException("view listener of a test");
         });
+    shard.listenToSession(state -> {
+      throw new IllegalStateException("session listener of a test");
+    });
     shard
         .election()
         .campaign(

@@ -69,12 +69,11 @@ final class LeaseRequestsTest {
 
   /** Proofs are transactions until the session has learned that its server is a follower. */
   private static void awaitProofWithoutWrite(Coordination shard) {
-    until(
-        () -> {
-          long before = ensemble.transactions();
-          get(shard.currentEpochs());
-          return ensemble.transactions() == before;
-        });
+    until(() -> {
+      long before = ensemble.transactions();
+      get(shard.currentEpochs());
+      return ensemble.transactions() == before;
+    });
   }
 
   @ParameterizedTest

@@ -137,9 +137,8 @@ final class LocalEnsemble implements AutoCloseable {
     LongAdder reads = new LongAdder();
     ServerMetrics.getMetrics()
         .getMetricsProvider()
-        .dump(
-            (name, value) ->
-                reads.add(name.matches("cnt_.*_read_per_namespace") ? (Long) value : 0));
+        .dump((name, value) ->
+            reads.add(name.matches("cnt_.*_read_per_namespace") ? (Long) value : 0));
     return reads.sum();
   }
 

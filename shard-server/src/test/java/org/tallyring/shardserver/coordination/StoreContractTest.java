@@ -228,14 +228,13 @@ abstract class StoreContractTest {
     }
     return cell.read()
         .thenCompose(stored -> cell.compareAndSet(stored.version(), stored.value() + 1))
-        .handle(
-            (written, failure) -> {
-              if (failure instanceof CompletionException e
-                  && !(e.getCause() instanceof ConflictException)) {
-                throw e;
-              }
-              return failure == null ? times - 1 : times;
-            })
+        .handle((written, failure) -> {
+          if (failure instanceof CompletionException e
+              && !(e.getCause() instanceof ConflictException)) {
+            throw e;
+          }
+          return failure == null ? times - 1 : times;
+        })
         .thenCompose(left -> addOne(cell, left));
   }
 

@@ -73,18 +73,15 @@ final class SuspicionsTest {
   @Test
   void exactlyTheShardsOfAZoneThatIsCutOffFail() {
     SortedMap<String, Member> shards = inZones();
-    shards.replaceAll(
-        (id, monitor) ->
-            monitor.toBuilder()
-                .addAllSuspectedIncarnations(
-                    Suspicions.monitoredBy(id, inZones()).stream()
-                        .filter(
-                            peer ->
-                                peer.getZone().equals("zone-0")
-                                    != monitor.getZone().equals("zone-0"))
-                        .map(Member::getIncarnation)
-                        .toList())
-                .build());
+    shards.replaceAll((id, monitor) ->
+        monitor.toBuilder()
+            .addAllSuspectedIncarnations(
+                Suspicions.monitoredBy(id, inZones()).stream()
+                    .filter(peer ->
+                        peer.getZone().equals("zone-0") != monitor.getZone().equals("zone-0"))
+                    .map(Member::getIncarnation)
+                    .toList())
+            .build());
 
     assertThat(Suspicions.confirmed(shards)).containsExactlyInAnyOrder("a", "b", "c", "d");
   }

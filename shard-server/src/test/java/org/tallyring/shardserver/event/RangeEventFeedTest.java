@@ -105,11 +105,10 @@ final class RangeEventFeedTest {
     watcher.take(1_000);
 
     await()
-        .until(
-            () ->
-                !watcher.messages.isEmpty()
-                    && watcher.messages.get(watcher.messages.size() - 1).getPosition().getNumber()
-                        == 20_000);
+        .until(() ->
+            !watcher.messages.isEmpty()
+                && watcher.messages.get(watcher.messages.size() - 1).getPosition().getNumber()
+                    == 20_000);
     long missed =
         watcher.messages.stream().mapToLong(message -> message.getGap().getMissed()).sum();
     List<Long> numbers = numbers(watcher);

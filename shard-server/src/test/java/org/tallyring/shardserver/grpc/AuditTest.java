@@ -66,12 +66,11 @@ final class AuditTest {
     Map<Integer, RangeVerification> found = new TreeMap<>();
     admin
         .verifyRanges(VerifyRangesRequest.newBuilder().addAllRangeIds(List.of(rangeIds)).build())
-        .forEachRemaining(
-            (VerifyRangesResponse response) -> {
-              assertThat(response.getRangesTotal())
-                  .isEqualTo(rangeIds.length == 0 ? 4 : Set.of(rangeIds).size());
-              found.put(response.getRange().getRangeId(), response.getRange());
-            });
+        .forEachRemaining((VerifyRangesResponse response) -> {
+          assertThat(response.getRangesTotal())
+              .isEqualTo(rangeIds.length == 0 ? 4 : Set.of(rangeIds).size());
+          found.put(response.getRange().getRangeId(), response.getRange());
+        });
     return found;
   }
 
@@ -126,11 +125,10 @@ final class AuditTest {
             .build();
     cluster
         .range(SECOND, 2)
-        .read(
-            engine -> {
-              engine.apply(smuggled);
-              return true;
-            })
+        .read(engine -> {
+          engine.apply(smuggled);
+          return true;
+        })
         .join();
     RangeVerification found = of(verify(2), 2);
 

@@ -49,10 +49,8 @@ class CallThreadsTest {
     try (CallThreads threads = new CallThreads("shard-1", hasHeartbeats)) {
       threads
           .getExecutor(new CallOf<>(RangeServiceGrpc.getRecordForwardedMethod()), new Metadata())
-          .execute(
-              () ->
-                  Loop.together(
-                      1, () -> range.execute(() -> worker.complete(Thread.currentThread()))));
+          .execute(() ->
+              Loop.together(1, () -> range.execute(() -> worker.complete(Thread.currentThread()))));
       assertThat(worker.join().getName().equals("range")).isEqualTo(hasHeartbeats);
     } finally {
       range.shutdownNow();

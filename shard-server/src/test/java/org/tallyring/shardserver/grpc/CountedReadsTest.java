@@ -51,14 +51,13 @@ final class CountedReadsTest {
   /** Each number is both a delta and its event id. */
   private void record(List<Long> numbers) {
     RecordRequest.Builder request = RecordRequest.newBuilder();
-    numbers.forEach(
-        number ->
-            request
-                .addIncrementsBuilder()
-                .setKey(KEY)
-                .setMetric("clicks")
-                .setDelta(number)
-                .setEventId(ByteString.copyFromUtf8("id" + number)));
+    numbers.forEach(number ->
+        request
+            .addIncrementsBuilder()
+            .setKey(KEY)
+            .setMetric("clicks")
+            .setDelta(number)
+            .setEventId(ByteString.copyFromUtf8("id" + number)));
     CounterServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.FIRST)).record(request.build());
   }
 
@@ -99,14 +98,12 @@ final class CountedReadsTest {
     ReadCountedRequest.Builder request = ReadCountedRequest.newBuilder().setFrom(start);
     List<Long> followed = new ArrayList<>();
     List<Long> counted =
-        recordThroughMoves(
-            () -> {
-              ReadCountedResponse read = admin.readCounted(request.build());
-              request.setFrom(read.getNext());
-              read.getChangesList()
-                  .forEach(
-                      change -> CountedRow.of(change).forEach(row -> followed.add(row.amount())));
-            });
+        recordThroughMoves(() -> {
+          ReadCountedResponse read = admin.readCounted(request.build());
+          request.setFrom(read.getNext());
+          read.getChangesList()
+              .forEach(change -> CountedRow.of(change).forEach(row -> followed.add(row.amount())));
+        });
     List<Long> listed = new ArrayList<>();
     String token = "";
     do {

@@ -68,10 +68,9 @@ final class DirectCallsTest {
     assertThat(Errors.toProto(catchThrowable(() -> direct(method, request).join())))
         .isEqualTo(
             Errors.toProto(
-                catchThrowable(
-                    () ->
-                        ClientCalls.blockingUnaryCall(
-                            cluster.channel(FIRST), method, CallOptions.DEFAULT, request))));
+                catchThrowable(() ->
+                    ClientCalls.blockingUnaryCall(
+                        cluster.channel(FIRST), method, CallOptions.DEFAULT, request))));
   }
 
   private RecordResponse overGrpc(RecordRequest.Builder request) throws Exception {

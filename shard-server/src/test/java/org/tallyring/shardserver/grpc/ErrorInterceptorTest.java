@@ -179,9 +179,8 @@ final class ErrorInterceptorTest {
               () -> stub.record(RecordRequest.getDefaultInstance()),
               () -> stub.getCounts(GetCountsRequest.getDefaultInstance()))) {
         assertThatThrownBy(call::run)
-            .satisfies(
-                thrown ->
-                    assertThat(Status.fromThrowable(thrown).getCode()).isEqualTo(Code.CANCELLED));
+            .satisfies(thrown ->
+                assertThat(Status.fromThrowable(thrown).getCode()).isEqualTo(Code.CANCELLED));
       }
     } finally {
       logger.detachAppender(log);

@@ -198,12 +198,11 @@ final class GetCountsTest {
     moved.complete(null);
 
     GetMetricStatsResponse sum = stats.get();
-    assertSoftly(
-        softly -> {
-          softly.assertThat(sum.getRangesIncluded()).isEqualTo(3);
-          softly.assertThat(sum.getMetrics(0).getHits()).isEqualTo(6);
-          softly.assertThatThrownBy(positions::get).hasMessageContaining("only 3 of 4 ranges");
-        });
+    assertSoftly(softly -> {
+      softly.assertThat(sum.getRangesIncluded()).isEqualTo(3);
+      softly.assertThat(sum.getMetrics(0).getHits()).isEqualTo(6);
+      softly.assertThatThrownBy(positions::get).hasMessageContaining("only 3 of 4 ranges");
+    });
   }
 
   /** Puts a proxy before the second shard that holds calls until {@code released} completes. */
@@ -217,9 +216,8 @@ final class GetCountsTest {
               GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> call) {
             Calls.respond(
                 call,
-                released.thenApply(
-                    ignored ->
-                        CounterServiceGrpc.newBlockingStub(second).getSourcePositions(request)));
+                released.thenApply(ignored ->
+                    CounterServiceGrpc.newBlockingStub(second).getSourcePositions(request)));
           }
         };
     BindableService stats =

@@ -113,12 +113,11 @@ final class NamespaceLimitsTest {
     int[] taken = {0};
     await()
         .pollInterval(20, TimeUnit.MILLISECONDS)
-        .until(
-            () -> {
-              RecordResponse answer = record(key("default", 2, taken[0]));
-              taken[0] += (int) answer.getApplied();
-              return answer.getReasonsList().contains(ErrorReason.ERROR_REASON_NAMESPACE_FULL);
-            });
+        .until(() -> {
+          RecordResponse answer = record(key("default", 2, taken[0]));
+          taken[0] += (int) answer.getApplied();
+          return answer.getReasonsList().contains(ErrorReason.ERROR_REASON_NAMESPACE_FULL);
+        });
     assertThat(use().getKeys()).isEqualTo(3 + taken[0]);
     assertThat(use().getShardsIncluded()).isEqualTo(2);
 
@@ -133,10 +132,9 @@ final class NamespaceLimitsTest {
     limit(NamespaceLimits.newBuilder().setMaxWatchers(1));
     WatchEventsRequest request = WatchEventsRequest.newBuilder().setNamespace("default").build();
     Context.CancellableContext watching = Context.current().withCancellation();
-    watching.run(
-        () ->
-            AdminServiceGrpc.newStub(cluster.channel(FIRST))
-                .watchEvents(request, StreamRecorder.create()));
+    watching.run(() ->
+        AdminServiceGrpc.newStub(cluster.channel(FIRST))
+            .watchEvents(request, StreamRecorder.create()));
     await().until(() -> use().getWatchers() == 1);
 
     assertRejected(

@@ -38,15 +38,12 @@ final class PartialRetryTest {
   static Stream<Arguments> requests() {
     ByteString longId = ByteString.copyFromUtf8("x".repeat(129));
     return Stream.of(0, 2)
-        .flatMap(
-            scale ->
-                Stream.of(
-                    Arguments.of(scale, increment("typo", 0, 1), "METRIC_NOT_FOUND"),
-                    Arguments.of(scale, increment("sales", 0, -5), "BELOW_MINIMUM"),
-                    Arguments.of(
-                        scale, increment("sales", 0, 0).setDecimalDelta("0.005"), "BAD_DELTA"),
-                    Arguments.of(
-                        scale, increment("sales", 0, 1).setEventId(longId), "BAD_EVENT_ID")));
+        .flatMap(scale ->
+            Stream.of(
+                Arguments.of(scale, increment("typo", 0, 1), "METRIC_NOT_FOUND"),
+                Arguments.of(scale, increment("sales", 0, -5), "BELOW_MINIMUM"),
+                Arguments.of(scale, increment("sales", 0, 0).setDecimalDelta("0.005"), "BAD_DELTA"),
+                Arguments.of(scale, increment("sales", 0, 1).setEventId(longId), "BAD_EVENT_ID")));
   }
 
   @ParameterizedTest

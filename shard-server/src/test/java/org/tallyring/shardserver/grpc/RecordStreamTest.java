@@ -205,14 +205,12 @@ final class RecordStreamTest {
     // Lookups fail immediately; the range responds from its event loop.
     List<RecordStreamResponse> rest = all.subList(4, 7);
     assertThat(rest)
-        .anySatisfy(
-            answer ->
-                expect(answer, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SESSION_EXPIRED))
-        .anySatisfy(
-            answer -> {
-              expect(answer, Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION);
-              assertThat(answer.toString()).doesNotContain("out of touch");
-            })
+        .anySatisfy(answer ->
+            expect(answer, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SESSION_EXPIRED))
+        .anySatisfy(answer -> {
+          expect(answer, Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION);
+          assertThat(answer.toString()).doesNotContain("out of touch");
+        })
         .anyMatch(answer -> answer.getOutcome() == Outcome.OUTCOME_APPLIED);
   }
 

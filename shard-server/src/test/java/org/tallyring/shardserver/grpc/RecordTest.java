@@ -153,14 +153,10 @@ final class RecordTest {
     ByteString shared =
         IntStream.range(0, 1_000)
             .mapToObj(i -> ByteString.copyFromUtf8("k" + i))
-            .filter(
-                key ->
-                    Stream.of("default", "other")
-                        .allMatch(
-                            name ->
-                                ShardCluster.TABLE.rangeOf(
-                                        new KeyHash(name).hash(key.toByteArray()))
-                                    == 0))
+            .filter(key ->
+                Stream.of("default", "other")
+                    .allMatch(name ->
+                        ShardCluster.TABLE.rangeOf(new KeyHash(name).hash(key.toByteArray())) == 0))
             .findFirst()
             .orElseThrow();
     RecordRequest first = request(ShardCluster.session(1), increment(shared));
@@ -314,12 +310,9 @@ final class RecordTest {
     await().until(() -> !held.getValues().isEmpty());
     await()
         .ignoreException(StatusRuntimeException.class)
-        .until(
-            () ->
-                CounterServiceGrpc.newBlockingStub(small.channel(FIRST))
-                        .record(request)
-                        .getApplied()
-                    == many.length);
+        .until(() ->
+            CounterServiceGrpc.newBlockingStub(small.channel(FIRST)).record(request).getApplied()
+                == many.length);
   }
 
   private static Increment event(ByteString key, String id, long delta) {

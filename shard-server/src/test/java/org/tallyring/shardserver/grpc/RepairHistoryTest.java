@@ -124,16 +124,8 @@ final class RepairHistoryTest {
     var before = cluster.coordination.ranges().read(RANGE).join().value().getSnapshot();
     counters.record(late.build());
     await()
-        .until(
-            () ->
-                !cluster
-                    .coordination
-                    .ranges()
-                    .read(RANGE)
-                    .join()
-                    .value()
-                    .getSnapshot()
-                    .equals(before));
+        .until(() ->
+            !cluster.coordination.ranges().read(RANGE).join().value().getSnapshot().equals(before));
     Long[] files = cluster.journals.historyFiles().files().toArray(Long[]::new);
     List.of(files).forEach(cluster.journals.historyFiles()::damage);
 

@@ -69,11 +69,10 @@ final class RequestRetryTest {
   private List<String> record(RecordRequest.Builder request) {
     RecordResponse response = counters.record(request.build());
     return IntStream.range(0, response.getOutcomesCount())
-        .mapToObj(
-            row ->
-                row < response.getReasonsCount() && response.getReasonsValue(row) != 0
-                    ? response.getReasons(row).name().replace("ERROR_REASON_", "")
-                    : response.getOutcomes(row).name().replace("ROW_OUTCOME_", ""))
+        .mapToObj(row ->
+            row < response.getReasonsCount() && response.getReasonsValue(row) != 0
+                ? response.getReasons(row).name().replace("ERROR_REASON_", "")
+                : response.getOutcomes(row).name().replace("ROW_OUTCOME_", ""))
         .toList();
   }
 

@@ -80,10 +80,9 @@ final class RuleAdminTest {
     cluster.tell();
 
     assertThat(
-            reasonOf(
-                () ->
-                    admin.listIncidents(
-                        ListIncidentsRequest.newBuilder().setNamespace("shop").build())))
+            reasonOf(() ->
+                admin.listIncidents(
+                    ListIncidentsRequest.newBuilder().setNamespace("shop").build())))
         .isEqualTo(ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
   }
 

@@ -312,9 +312,8 @@ public final class ShardCluster {
     ShardRanges held = of(ranges, owner);
     await()
         .pollInterval(5, TimeUnit.MILLISECONDS)
-        .until(
-            () ->
-                held.find(rangeId).map(range -> range.state() == RangeState.SERVING).orElse(false));
+        .until(() ->
+            held.find(rangeId).map(range -> range.state() == RangeState.SERVING).orElse(false));
     tell();
   }
 

@@ -358,16 +358,12 @@ class SnapshotsTest {
     record("shop", 10);
 
     assertThatThrownBy(() -> restoreInline(content.clone().addStates(ByteString.EMPTY)))
-        .satisfies(
-            e ->
-                assertRefused(
-                    e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
+        .satisfies(e ->
+            assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
     for (ByteString wrong : List.of(content.getStates(1), content.getStates(0).substring(0, 50))) {
       assertThatThrownBy(() -> restoreInline(content.clone().setStates(0, wrong)))
-          .satisfies(
-              e ->
-                  assertRefused(
-                      e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_SNAPSHOT));
+          .satisfies(e ->
+              assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_SNAPSHOT));
     }
     assertCounts("shop", 11);
 
@@ -552,15 +548,13 @@ class SnapshotsTest {
     cluster
         .coordination
         .namespaces()
-        .happensBeforeNext(
-            () ->
-                cluster
-                    .coordination
-                    .namespaces()
-                    .tamper(
-                        "shop",
-                        before ->
-                            before.toBuilder().setRevision(before.getRevision() + 1).build()));
+        .happensBeforeNext(() ->
+            cluster
+                .coordination
+                .namespaces()
+                .tamper(
+                    "shop",
+                    before -> before.toBuilder().setRevision(before.getRevision() + 1).build()));
 
     assertThatThrownBy(() -> restore("monday", ""))
         .satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
@@ -587,10 +581,8 @@ class SnapshotsTest {
         .satisfies(
             e -> assertRefused(e, Code.NOT_FOUND, ErrorReason.ERROR_REASON_SNAPSHOT_NOT_FOUND));
     assertThatThrownBy(() -> restore("monday", "other"))
-        .satisfies(
-            e ->
-                assertRefused(
-                    e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
+        .satisfies(e ->
+            assertRefused(e, Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH));
     assertThat(list()).extracting(SnapshotInfo::getName).containsExactly("monday");
   }
 
@@ -602,9 +594,8 @@ class SnapshotsTest {
 
     assertThat(list()).isEmpty();
     assertThat(cluster.archive.size()).isZero();
-    assertThatThrownBy(
-            () ->
-                admin.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName("monday").build()))
+    assertThatThrownBy(() ->
+            admin.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName("monday").build()))
         .satisfies(
             e -> assertRefused(e, Code.NOT_FOUND, ErrorReason.ERROR_REASON_SNAPSHOT_NOT_FOUND));
   }

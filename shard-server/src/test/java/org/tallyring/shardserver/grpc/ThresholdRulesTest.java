@@ -87,10 +87,9 @@ class ThresholdRulesTest {
             rule("a").setBelowPercent(50).setBelowUsual(4), "only condition",
             rule("a").setBelowPercent(50).setWindow(Window.WINDOW_MONTH), "hour or day or a span",
             span.clone().setBelowPercent(50), "total or a key")
-        .forEach(
-            (rule, expected) ->
-                assertThat(failureOf(() -> editor.setRule("shop", rule.build())))
-                    .hasMessageContaining(expected));
+        .forEach((rule, expected) ->
+            assertThat(failureOf(() -> editor.setRule("shop", rule.build())))
+                .hasMessageContaining(expected));
 
     ThresholdRule valid = span.setTotal(true).setBelowPercent(50).clearLimit().build();
     assertThat(editor.setRule("shop", valid).join().getRulesList()).containsExactly(valid);
@@ -146,10 +145,9 @@ class ThresholdRulesTest {
     assertThat(editor.create(wanted).join().getRulesList()).containsExactly(rule("a").build());
     assertThat(
             Errors.reasonOf(
-                failureOf(
-                    () ->
-                        editor.create(
-                            wanted.toBuilder().setName("twice").addRules(rule("a")).build()))))
+                failureOf(() ->
+                    editor.create(
+                        wanted.toBuilder().setName("twice").addRules(rule("a")).build()))))
         .isEqualTo(ErrorReason.ERROR_REASON_BAD_RULE);
   }
 
@@ -233,10 +231,9 @@ class ThresholdRulesTest {
     users.getDistinctBuilder();
 
     Throwable failure =
-        failureOf(
-            () ->
-                editor.swapMetric(
-                    SwapMetricRequest.newBuilder().setNamespace("shop").setMetric(users).build()));
+        failureOf(() ->
+            editor.swapMetric(
+                SwapMetricRequest.newBuilder().setNamespace("shop").setMetric(users).build()));
 
     assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_RULE);
     assertThat(shop()).isEqualTo(before);

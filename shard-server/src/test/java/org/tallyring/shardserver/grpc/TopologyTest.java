@@ -90,11 +90,10 @@ final class TopologyTest {
     cluster.services(FIRST).setColocated(List.of(cluster.services(FIRST)));
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(pictures.getValues())
-                    .extracting(each -> each.getTopology().getOneProcess())
-                    .containsExactly(false, true, false));
+        .untilAsserted(() ->
+            assertThat(pictures.getValues())
+                .extracting(each -> each.getTopology().getOneProcess())
+                .containsExactly(false, true, false));
   }
 
   @Test

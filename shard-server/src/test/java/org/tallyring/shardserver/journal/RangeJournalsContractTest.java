@@ -844,9 +844,8 @@ public abstract class RangeJournalsContractTest {
   protected void awaitDeleted(long file) {
     HistoryStore history = journals().history();
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> history.check(file)).isInstanceOf(HistoryException.class));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> history.check(file)).isInstanceOf(HistoryException.class));
     assertThatThrownBy(() -> history.describe(file)).isInstanceOf(HistoryException.class);
   }
 
@@ -986,10 +985,9 @@ public abstract class RangeJournalsContractTest {
         get(archive().delete(part.ledgerId()));
       }
       await()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> archive().read(reference, chunk -> {}))
-                      .isInstanceOf(RuntimeException.class));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> archive().read(reference, chunk -> {}))
+                  .isInstanceOf(RuntimeException.class));
       get(archive().delete(part.ledgerId()));
     }
   }

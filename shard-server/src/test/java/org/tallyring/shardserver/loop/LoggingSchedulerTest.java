@@ -79,11 +79,10 @@ final class LoggingSchedulerTest {
 
     scheduler.execute(() -> stopped.execute(() -> {}));
     var last =
-        scheduler.submit(
-            () -> {
-              scheduler.shutdown();
-              fail("interrupted");
-            });
+        scheduler.submit(() -> {
+          scheduler.shutdown();
+          fail("interrupted");
+        });
 
     assertThatThrownBy(last::get).hasRootCauseMessage("interrupted");
     assertThat(errors()).isEmpty();

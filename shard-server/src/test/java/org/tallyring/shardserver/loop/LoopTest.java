@@ -30,24 +30,22 @@ final class LoopTest {
 
   @Test
   void endOfTurnActionsRunWhenTheQueueIsEmpty() throws Exception {
-    inOneBurst(
-        () -> {
-          loop.execute(() -> note("first", "end"));
-          loop.execute(() -> done.add("second"));
-        });
+    inOneBurst(() -> {
+      loop.execute(() -> note("first", "end"));
+      loop.execute(() -> done.add("second"));
+    });
 
     assertThat(done).containsExactly("first", "second", "end");
   }
 
   @Test
   void aBusyLoopStillEndsItsTurns() throws Exception {
-    inOneBurst(
-        () -> {
-          loop.execute(() -> note("first", "end"));
-          for (int i = 0; i < 100; i++) {
-            loop.execute(() -> done.add("more"));
-          }
-        });
+    inOneBurst(() -> {
+      loop.execute(() -> note("first", "end"));
+      for (int i = 0; i < 100; i++) {
+        loop.execute(() -> done.add("more"));
+      }
+    });
 
     assertThat(done).hasSize(102);
     assertThat(done.indexOf("end")).isBetween(2, 100);
@@ -55,30 +53,25 @@ final class LoopTest {
 
   @Test
   void theTasksOfABurstKeepTheirOrder() throws Exception {
-    inOneBurst(
-        () ->
-            Loop.together(
-                () -> {
-                  loop.execute(() -> note("first", "end"));
-                  loop.execute(() -> done.add("second"));
-                  done.add("brought");
-                }));
+    inOneBurst(() ->
+        Loop.together(() -> {
+          loop.execute(() -> note("first", "end"));
+          loop.execute(() -> done.add("second"));
+          done.add("brought");
+        }));
 
     assertThat(done).containsExactly("brought", "first", "second", "end");
   }
 
   @Test
   void aTaskThatFailsDoesNotKeepTheOthersFromRunning() throws Exception {
-    inOneBurst(
-        () ->
-            Loop.together(
-                () -> {
-                  loop.execute(
-                      () -> {
-                        throw new IllegalStateException("a defect, as this test wants it");
-                      });
-                  loop.execute(() -> done.add("second"));
-                }));
+    inOneBurst(() ->
+        Loop.together(() -> {
+          loop.execute(() -> {
+            throw new IllegalStateException("a defect, as this test wants it");
+          });
+          loop.execute(() -> done.add("second"));
+        }));
 
     assertThat(done).containsExactly("second");
   }
@@ -115,11 +108,10 @@ final class LoopTest {
 
   @Test
   void aSmallBurstQueuesBehindPendingTasks() throws Exception {
-    inOneBurst(
-        () -> {
-          loop.execute(() -> done.add("first"));
-          Loop.together(SMALL, () -> loop.execute(() -> done.add(threadName())));
-        });
+    inOneBurst(() -> {
+      loop.execute(() -> done.add("first"));
+      Loop.together(SMALL, () -> loop.execute(() -> done.add(threadName())));
+    });
 
     assertThat(done).containsExactly("first", "test");
   }
@@ -176,11 +168,10 @@ final class LoopTest {
       Loop.together(
           random.nextInt(8) == 0 ? 1 << 20 : SMALL,
           () ->
-              loop.execute(
-                  () -> {
-                    task.accept(number);
-                    ran.complete(null);
-                  }));
+              loop.execute(() -> {
+                task.accept(number);
+                ran.complete(null);
+              }));
       if (random.nextBoolean()) {
         ran.join();
       }
@@ -199,14 +190,13 @@ final class LoopTest {
   /** Blocks the loop until all tasks are queued, then waits until it has run them. */
   private void inOneBurst(Runnable tasks) throws Exception {
     CountDownLatch queued = new CountDownLatch(1);
-    loop.execute(
-        () -> {
-          try {
-            queued.await();
-          } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    loop.execute(() -> {
+      try {
+        queued.await();
+      } catch (InterruptedException stopped) {
+        Thread.currentThread().interrupt();
+      }
+    });
     tasks.run();
     queued.countDown();
     finish();

@@ -14,12 +14,11 @@ final class ConcurrencyLimiterTest {
   private final List<CompletableFuture<String>> begun = new ArrayList<>();
 
   private CompletableFuture<String> run() {
-    return turns.run(
-        () -> {
-          CompletableFuture<String> task = new CompletableFuture<>();
-          begun.add(task);
-          return task;
-        });
+    return turns.run(() -> {
+      CompletableFuture<String> task = new CompletableFuture<>();
+      begun.add(task);
+      return task;
+    });
   }
 
   @Test
@@ -39,10 +38,9 @@ final class ConcurrencyLimiterTest {
   void failedTaskReleasesItsPermit() {
     CompletableFuture<String> failed = run();
     CompletableFuture<String> thrown =
-        turns.run(
-            () -> {
-              throw new IllegalStateException("thrown by the test");
-            });
+        turns.run(() -> {
+          throw new IllegalStateException("thrown by the test");
+        });
     run();
     begun.get(0).completeExceptionally(new IllegalStateException("failed by the test"));
     run();

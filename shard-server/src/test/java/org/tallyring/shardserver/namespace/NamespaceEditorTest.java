@@ -211,9 +211,8 @@ class NamespaceEditorTest {
             "strategy: sliding_window (expected: fixed_window, because credit has a minimum)");
     assertThatThrownBy(() -> editor.addMetric("shop", metric("credit").setScale(3).build()).join())
         .hasMessageContaining("metric credit exists with scale 2");
-    assertThatThrownBy(
-            () ->
-                editor.addMetric("shop", metric("credit").setScale(2).setMinimum(0).build()).join())
+    assertThatThrownBy(() ->
+            editor.addMetric("shop", metric("credit").setScale(2).setMinimum(0).build()).join())
         .hasMessageContaining("metric credit exists with minimum -5.00");
   }
 
@@ -227,10 +226,9 @@ class NamespaceEditorTest {
                 "strategy: morris (expected: fixed_window, sliding_window, max, min or last,",
             metric("m").setScale(7).build(), "scale: 7 (expected: 0 to 6)",
             metric("m").setMinimum(1).build(), "minimum: 1 (expected: at most 0,")
-        .forEach(
-            (metric, message) ->
-                assertThatThrownBy(() -> editor.create(shop().addMetrics(metric).build()))
-                    .hasMessageContaining(message));
+        .forEach((metric, message) ->
+            assertThatThrownBy(() -> editor.create(shop().addMetrics(metric).build()))
+                .hasMessageContaining(message));
   }
 
   @ParameterizedTest
@@ -240,10 +238,9 @@ class NamespaceEditorTest {
 
     assertThatThrownBy(
             () -> editor.addMetric("shop", metric("views", labels.split(",")).build()).join())
-        .satisfies(
-            error ->
-                assertThat(Errors.reasonOf(Errors.unwrap(error)))
-                    .isEqualTo(ErrorReason.ERROR_REASON_BAD_LABEL));
+        .satisfies(error ->
+            assertThat(Errors.reasonOf(Errors.unwrap(error)))
+                .isEqualTo(ErrorReason.ERROR_REASON_BAD_LABEL));
   }
 
   private static NamespaceLimits.Builder limits() {

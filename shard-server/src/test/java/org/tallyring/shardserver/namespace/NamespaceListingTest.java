@@ -31,12 +31,11 @@ final class NamespaceListingTest {
   void pagesFitInAMessageAndCoverEveryNamespace() {
     var whole = NamespaceListing.of(catalog, ListNamespacesRequest.getDefaultInstance());
     List<NamespaceDefinition> paged =
-        NamespacePages.all(
-            request -> {
-              var page = NamespaceListing.of(catalog, request);
-              assertThat(page.getSerializedSize()).isLessThan(2 << 20);
-              return page;
-            });
+        NamespacePages.all(request -> {
+          var page = NamespaceListing.of(catalog, request);
+          assertThat(page.getSerializedSize()).isLessThan(2 << 20);
+          return page;
+        });
 
     assertThat(whole.getSerializedSize()).isGreaterThan(32_000_000);
     assertThat(paged).isEqualTo(List.copyOf(all.values())).isEqualTo(whole.getNamespacesList());

@@ -133,13 +133,12 @@ final class RangeAuditTest {
     assertThat(found.mismatchCount()).isPositive();
     assertThat(found.mismatches())
         .allMatch(mismatch -> mismatch.snapshot().isEmpty())
-        .anySatisfy(
-            mismatch -> {
-              assertThat(mismatch.difference().what()).isEqualTo("count");
-              assertThat(mismatch.difference().key().toStringUtf8()).isEqualTo("always");
-              assertThat(mismatch.difference().stored()).isEqualTo(4);
-              assertThat(mismatch.difference().replayed()).isEqualTo(3);
-            });
+        .anySatisfy(mismatch -> {
+          assertThat(mismatch.difference().what()).isEqualTo("count");
+          assertThat(mismatch.difference().key().toStringUtf8()).isEqualTo("always");
+          assertThat(mismatch.difference().stored()).isEqualTo(4);
+          assertThat(mismatch.difference().replayed()).isEqualTo(3);
+        });
     assertThat(mismatchesMetered()).isEqualTo(found.mismatchCount());
   }
 

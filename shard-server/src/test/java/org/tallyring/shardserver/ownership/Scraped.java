@@ -16,16 +16,13 @@ public final class Scraped {
     return meters.metrics().collect().stream()
         .filter(family -> family.getMetadata().getName().equals(name.replace('.', '_')))
         .flatMap(family -> family.getDataPoints().stream())
-        .filter(
-            point ->
-                Labels.of(labels).stream()
-                    .allMatch(
-                        label -> label.getValue().equals(point.getLabels().get(label.getName()))))
-        .map(
-            point ->
-                point instanceof GaugeDataPointSnapshot gauge
-                    ? gauge.getValue()
-                    : ((CounterDataPointSnapshot) point).getValue())
+        .filter(point ->
+            Labels.of(labels).stream()
+                .allMatch(label -> label.getValue().equals(point.getLabels().get(label.getName()))))
+        .map(point ->
+            point instanceof GaugeDataPointSnapshot gauge
+                ? gauge.getValue()
+                : ((CounterDataPointSnapshot) point).getValue())
         .toList();
   }
 }

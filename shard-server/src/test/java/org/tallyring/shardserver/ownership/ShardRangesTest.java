@@ -125,14 +125,13 @@ final class ShardRangesTest {
   private ClusterView view(
       List<String> owners, List<String> members, NamespaceDefinition... definitions) {
     TreeMap<String, Member> live = new TreeMap<>();
-    members.forEach(
-        id ->
-            live.put(
-                id,
-                Member.newBuilder()
-                    .setId(id)
-                    .setStorageFormat(id.equals(OUTDATED) ? 0 : StorageFormat.LATEST)
-                    .build()));
+    members.forEach(id ->
+        live.put(
+            id,
+            Member.newBuilder()
+                .setId(id)
+                .setStorageFormat(id.equals(OUTDATED) ? 0 : StorageFormat.LATEST)
+                .build()));
     List<RangeRecord> records = new ArrayList<>();
     for (int i = 0; i < owners.size(); i++) {
       records.add(store.record(i));

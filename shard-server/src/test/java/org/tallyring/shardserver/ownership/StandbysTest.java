@@ -500,11 +500,10 @@ final class StandbysTest {
 
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              settle();
-              return standby.state() == RangeState.LOST;
-            });
+        .until(() -> {
+          settle();
+          return standby.state() == RangeState.LOST;
+        });
   }
 
   private void pass(long millis) throws InterruptedException {

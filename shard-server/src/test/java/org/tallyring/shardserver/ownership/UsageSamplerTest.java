@@ -98,10 +98,8 @@ final class UsageSamplerTest {
     String key =
         IntStream.range(0, 100)
             .mapToObj(i -> "key-" + i)
-            .filter(
-                each ->
-                    TABLE.rangeOf(hash.hash(each.getBytes(StandardCharsets.UTF_8)))
-                        == range.rangeId())
+            .filter(each ->
+                TABLE.rangeOf(hash.hash(each.getBytes(StandardCharsets.UTF_8))) == range.rangeId())
             .findFirst()
             .orElseThrow();
     await().until(() -> range.state() == RangeState.SERVING);

@@ -23,16 +23,15 @@ final class NamespaceQuotaTest {
 
   private static double[] shares(double limit, long... asked) {
     return IntStream.range(0, asked.length)
-        .mapToDouble(
-            own ->
-                QuotaShares.of(
-                    limit,
-                    asked[own],
-                    IntStream.range(0, asked.length)
-                        .filter(other -> other != own)
-                        .mapToLong(other -> asked[other])
-                        .sum(),
-                    asked.length))
+        .mapToDouble(own ->
+            QuotaShares.of(
+                limit,
+                asked[own],
+                IntStream.range(0, asked.length)
+                    .filter(other -> other != own)
+                    .mapToLong(other -> asked[other])
+                    .sum(),
+                asked.length))
         .toArray();
   }
 

@@ -35,11 +35,10 @@ final class RangeRankingsTest {
   private static CountDownLatch holdLoop(RangeHandle range) {
     CountDownLatch held = new CountDownLatch(1);
     var unused =
-        range.read(
-            engine -> {
-              Uninterruptibles.awaitUninterruptibly(held);
-              return true;
-            });
+        range.read(engine -> {
+          Uninterruptibles.awaitUninterruptibly(held);
+          return true;
+        });
     return held;
   }
 

@@ -177,14 +177,13 @@ abstract class CheckedRanges {
 
   List<String> alerts() {
     return events().stream()
-        .map(
-            event ->
-                (event.getKey().isEmpty() ? "total" : event.getKey().toStringUtf8())
-                    + switch (event.getKind()) {
-                      case EVENT_KIND_THRESHOLD_RECOVERED -> " recovered";
-                      case EVENT_KIND_THRESHOLD_NEW_LEVEL -> " new level";
-                      default -> " " + event.getThresholdExceeded().getCount();
-                    })
+        .map(event ->
+            (event.getKey().isEmpty() ? "total" : event.getKey().toStringUtf8())
+                + switch (event.getKind()) {
+                  case EVENT_KIND_THRESHOLD_RECOVERED -> " recovered";
+                  case EVENT_KIND_THRESHOLD_NEW_LEVEL -> " new level";
+                  default -> " " + event.getThresholdExceeded().getCount();
+                })
         .toList();
   }
 }

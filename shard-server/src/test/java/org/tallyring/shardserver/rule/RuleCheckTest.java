@@ -26,12 +26,11 @@ class RuleCheckTest extends CheckedRanges {
             rule().setWindow(Window.WINDOW_HOUR).setBelow(150),
             rule().setWindow(Window.WINDOW_HOUR).setBelowPercent(50),
             rule().setWindow(Window.WINDOW_HOUR).setBelowUsual(3))
-        .flatMap(
-            rule ->
-                Stream.of(
-                    rule,
-                    rule.clone().setTotal(true),
-                    rule.clone().setKey(ByteString.copyFromUtf8("a"))))
+        .flatMap(rule ->
+            Stream.of(
+                rule,
+                rule.clone().setTotal(true),
+                rule.clone().setKey(ByteString.copyFromUtf8("a"))))
         .toList();
   }
 

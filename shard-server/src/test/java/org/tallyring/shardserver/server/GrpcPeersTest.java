@@ -75,12 +75,11 @@ final class GrpcPeersTest extends PeersContractTest {
     try (PeerChannels foreign =
         PeerChannels.overNetwork(
             ServerSecurity.NONE.peers(), new ClusterHeader("another").sender())) {
-      assertThatThrownBy(
-              () ->
-                  foreign
-                      .ranges(peer().getAddress())
-                      .tellTime(TellTimeRequest.getDefaultInstance())
-                      .get())
+      assertThatThrownBy(() ->
+              foreign
+                  .ranges(peer().getAddress())
+                  .tellTime(TellTimeRequest.getDefaultInstance())
+                  .get())
           .hasMessageContaining("belongs to another cluster");
     }
   }

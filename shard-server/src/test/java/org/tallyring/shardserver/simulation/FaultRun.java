@@ -70,11 +70,10 @@ final class FaultRun {
   }
 
   private void run() {
-    cluster.zooKeeper.listen(
-        next -> {
-          workload.followMoves(view, next);
-          view = next;
-        });
+    cluster.zooKeeper.listen(next -> {
+      workload.followMoves(view, next);
+      view = next;
+    });
     cluster.awaitSettled(RECOVERY_BOUND);
     if (timeline.random.nextInt(4) > 0) {
       // Failure detectors use their longest timeout at first.

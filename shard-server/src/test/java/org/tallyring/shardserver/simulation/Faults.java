@@ -169,11 +169,10 @@ final class Faults {
     var unused =
         target
             .terminate()
-            .thenRun(
-                () -> {
-                  active--;
-                  then.run();
-                });
+            .thenRun(() -> {
+              active--;
+              then.run();
+            });
   }
 
   private void cutOneWay(SimulatedShard target, Duration time) {

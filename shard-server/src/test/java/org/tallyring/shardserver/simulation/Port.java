@@ -62,10 +62,9 @@ final class Port {
         return;
       }
       inFlight.add(this);
-      thread.execute(
-          () -> {
-            var unused = handler.get().whenComplete(this::respond);
-          });
+      thread.execute(() -> {
+        var unused = handler.get().whenComplete(this::respond);
+      });
     }
 
     void respond(@Nullable T response, @Nullable Throwable failure) {

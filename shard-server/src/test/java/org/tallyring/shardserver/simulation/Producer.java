@@ -128,10 +128,8 @@ final class Producer {
     }
     if (keys.stream().anyMatch(key -> key.isLate)) {
       batch.setBaseTimeMillis(timeline.millis());
-      keys.forEach(
-          key ->
-              batch.addTimeOffsetsMillis(
-                  key.isLate ? KeyHistory.LATE_MILLIS - timeline.millis() : 0));
+      keys.forEach(key ->
+          batch.addTimeOffsetsMillis(key.isLate ? KeyHistory.LATE_MILLIS - timeline.millis() : 0));
     }
     return batch.setKeys(ByteString.copyFromUtf8(names.toString()));
   }
@@ -155,15 +153,14 @@ final class Producer {
         holder
             .call(thread, shard -> submit(shard, batch))
             .exceptionally(failure -> RecordStreamResponse.getDefaultInstance())
-            .thenAccept(
-                response -> {
-                  if (isAcknowledged(holder, response)) {
-                    busy = false;
-                    acknowledged.accept(response);
-                  } else {
-                    retry.run();
-                  }
-                }));
+            .thenAccept(response -> {
+              if (isAcknowledged(holder, response)) {
+                busy = false;
+                acknowledged.accept(response);
+              } else {
+                retry.run();
+              }
+            }));
   }
 
   private boolean isAcknowledged(SimulatedShard holder, RecordStreamResponse response) {

@@ -68,19 +68,18 @@ final class Reader {
           holder
               .call(thread, shard -> read(holder, term.range, keys))
               .exceptionally(failure -> List.of())
-              .thenAccept(
-                  counts -> {
-                    trace.note("read of range %d at %s: %s", rangeId, holder.id, counts);
-                    for (int i = 0; i < counts.size(); i++) {
-                      keys.get(i).check(holder.id, counts.get(i), atLeast[i]);
-                    }
-                    if (counts.isEmpty()) {
-                      readable.remove(rangeId, term);
-                    } else {
-                      readable.put(rangeId, term);
-                      served.run();
-                    }
-                  }));
+              .thenAccept(counts -> {
+                trace.note("read of range %d at %s: %s", rangeId, holder.id, counts);
+                for (int i = 0; i < counts.size(); i++) {
+                  keys.get(i).check(holder.id, counts.get(i), atLeast[i]);
+                }
+                if (counts.isEmpty()) {
+                  readable.remove(rangeId, term);
+                } else {
+                  readable.put(rangeId, term);
+                  served.run();
+                }
+              }));
     }
   }
 
@@ -97,37 +96,31 @@ final class Reader {
       SimulatedShard holder, RangeHandle range, List<KeyHistory> keys) {
     boolean wasServing = range.state() == RangeState.SERVING;
     var read =
-        range.read(
-            engine ->
-                keys.stream()
-                    .map(
-                        key ->
-                            engine
-                                .reads()
-                                .count(
-                                    UID,
-                                    SimulatedCluster.METRIC,
-                                    key.isLate ? LATE_MINUTE : ALL_TIME,
-                                    key.name.getBytes(UTF_8)))
-                    .toList());
+        range.read(engine ->
+            keys.stream()
+                .map(key ->
+                    engine
+                        .reads()
+                        .count(
+                            UID,
+                            SimulatedCluster.METRIC,
+                            key.isLate ? LATE_MINUTE : ALL_TIME,
+                            key.name.getBytes(UTF_8)))
+                .toList());
     // Snapshots may delete a file under a slow read or a replaced owner. The caller retries.
     trace.observe(
-        read.exceptionallyCompose(
-            failure ->
-                Errors.reasonOf(Errors.unwrap(failure))
-                        == ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE
-                    ? completedFuture(List.of())
-                    : read));
-    return read.thenApply(
-        counts -> {
-          if (counts == null && wasServing && range.state() == RangeState.SERVING) {
-            trace.count(WITHHELD);
-          } else if (counts != null
-              && holder.coordination.sessionState() == SessionState.SUSPENDED) {
-            trace.count(WITHOUT_ZOOKEEPER);
-          }
-          return counts == null ? List.of() : counts;
-        });
+        read.exceptionallyCompose(failure ->
+            Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE
+                ? completedFuture(List.of())
+                : read));
+    return read.thenApply(counts -> {
+      if (counts == null && wasServing && range.state() == RangeState.SERVING) {
+        trace.count(WITHHELD);
+      } else if (counts != null && holder.coordination.sessionState() == SessionState.SUSPENDED) {
+        trace.count(WITHOUT_ZOOKEEPER);
+      }
+      return counts == null ? List.of() : counts;
+    });
   }
 
   /**

@@ -70,11 +70,10 @@ final class SimulatedAggregator implements Cluster, EventLoop {
                       polled
                           .rankings
                           .apply(request)
-                          .thenApply(
-                              response -> {
-                                inspector.accept(response);
-                                return response;
-                              }));
+                          .thenApply(response -> {
+                            inspector.accept(response);
+                            return response;
+                          }));
             });
     calls.addInProcessShard(id, new InProcessShard(methods, this, () -> this));
   }
@@ -87,14 +86,13 @@ final class SimulatedAggregator implements Cluster, EventLoop {
       return () -> listeners.remove(listener);
     }
     SimulatedCoordination coordination = cluster.zooKeeper.connect(process);
-    coordination.listen(
-        view -> {
-          TopologySnapshot next = TopologySnapshot.of(AggregatorCalls.topology(view));
-          if (!next.equals(topology)) {
-            topology = next;
-            listeners.forEach(each -> each.accept(next));
-          }
-        });
+    coordination.listen(view -> {
+      TopologySnapshot next = TopologySnapshot.of(AggregatorCalls.topology(view));
+      if (!next.equals(topology)) {
+        topology = next;
+        listeners.forEach(each -> each.accept(next));
+      }
+    });
     return coordination::close;
   }
 

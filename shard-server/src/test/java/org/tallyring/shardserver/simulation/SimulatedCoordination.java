@@ -112,11 +112,10 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
 
   void send(ClusterView next) {
     if (session.sessionState() != SessionState.SUSPENDED) {
-      inbound.send(
-          () -> {
-            received = next;
-            thread.execute(this::publish);
-          });
+      inbound.send(() -> {
+        received = next;
+        thread.execute(this::publish);
+      });
     }
   }
 
@@ -148,12 +147,11 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
     return server
         .port
         .call(thread, handler)
-        .exceptionallyCompose(
-            failure ->
-                failedFuture(
-                    failure instanceof TimeoutException
-                        ? new CoordinationException("connection lost")
-                        : failure));
+        .exceptionallyCompose(failure ->
+            failedFuture(
+                failure instanceof TimeoutException
+                    ? new CoordinationException("connection lost")
+                    : failure));
   }
 
   /** Sends each call of a store over the network. */
@@ -188,11 +186,10 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
 
   @Override
   public void listen(Consumer<ClusterView> listener) {
-    thread.execute(
-        () -> {
-          viewListeners.add(listener);
-          deliver(listener, view);
-        });
+    thread.execute(() -> {
+      viewListeners.add(listener);
+      deliver(listener, view);
+    });
   }
 
   @Override

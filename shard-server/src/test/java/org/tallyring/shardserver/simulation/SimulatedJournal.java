@@ -48,14 +48,13 @@ final class SimulatedJournal implements RangeJournal {
     var unused =
         bookies
             .call(() -> stored.append(bytes))
-            .whenComplete(
-                (position, failure) -> {
-                  if (failure != null || lost != null) {
-                    failAll(failure);
-                  } else {
-                    inFlight.remove().complete(position);
-                  }
-                });
+            .whenComplete((position, failure) -> {
+              if (failure != null || lost != null) {
+                failAll(failure);
+              } else {
+                inFlight.remove().complete(position);
+              }
+            });
     return acknowledged;
   }
 

@@ -50,14 +50,13 @@ final class SimulatedJournals implements RangeJournals {
   private void whenReachable(Runnable task) {
     var unused =
         roundTrip()
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure == null) {
-                    task.run();
-                  } else {
-                    whenReachable(task);
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              if (failure == null) {
+                task.run();
+              } else {
+                whenReachable(task);
+              }
+            });
   }
 
   @Override

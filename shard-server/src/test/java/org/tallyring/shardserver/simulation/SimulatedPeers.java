@@ -46,10 +46,8 @@ final class SimulatedPeers implements Peers, HandOffRequests {
   public CompletableFuture<Optional<HandOffResult>> handOff(String owner, int rangeId, long epoch) {
     return call(CALLS, owner, shard -> shard.ranges().handOff(rangeId, epoch, thread.process.name))
         // The response has no epoch, so the caller assumes the one that it sent.
-        .thenApply(
-            result ->
-                result.map(
-                    left -> new HandOffResult(epoch, left.increments(), left.stoppedMillis())));
+        .thenApply(result ->
+            result.map(left -> new HandOffResult(epoch, left.increments(), left.stoppedMillis())));
   }
 
   @Override

@@ -83,24 +83,22 @@ final class SimulatedShard {
             .thenComposeAsync(signal -> atMost(DRAIN_TIMEOUT, drain()), main)
             .thenComposeAsync(drained -> atMost(RELEASE_TIMEOUT, shard.release()), main)
             .thenRunAsync(shard::leave, main)
-            .whenComplete(
-                (left, failure) -> {
-                  if (failure == null) {
-                    coordination.close();
-                  }
-                  kill();
-                });
+            .whenComplete((left, failure) -> {
+              if (failure == null) {
+                coordination.close();
+              }
+              kill();
+            });
     return exited;
   }
 
   private CompletableFuture<Void> drain() {
     CompletableFuture<Void> drained = new CompletableFuture<>();
-    coordination.listen(
-        view -> {
-          if (view.rangesOwnedOrAssigned(id) == 0 || view.otherEligibleShards(id).isEmpty()) {
-            drained.complete(null);
-          }
-        });
+    coordination.listen(view -> {
+      if (view.rangesOwnedOrAssigned(id) == 0 || view.otherEligibleShards(id).isEmpty()) {
+        drained.complete(null);
+      }
+    });
     return new Drains(coordination).add(id).thenCompose(requested -> drained);
   }
 

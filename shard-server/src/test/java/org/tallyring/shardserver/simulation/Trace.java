@@ -73,12 +73,11 @@ final class Trace {
   /** Reports the failure of a future as a violation. */
   void observe(CompletableFuture<?> future) {
     var unused =
-        future.whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                violation("unexpected " + failure, failure);
-              }
-            });
+        future.whenComplete((result, failure) -> {
+          if (failure != null) {
+            violation("unexpected " + failure, failure);
+          }
+        });
   }
 
   void throwIfViolated() {

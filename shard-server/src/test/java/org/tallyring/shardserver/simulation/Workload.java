@@ -71,18 +71,16 @@ final class Workload {
         keys.add(key);
       }
     }
-    cluster.aggregator.inspectResponses(
-        response ->
-            response
-                .getRangesList()
-                .forEach(
-                    each ->
-                        ranges
-                            .get(each.getVersion().getRangeId())
-                            .checkRanking(
-                                response.getShardId(),
-                                each.getVersion().getEpoch(),
-                                each.getPublishedAtMillis())));
+    cluster.aggregator.inspectResponses(response ->
+        response
+            .getRangesList()
+            .forEach(each ->
+                ranges
+                    .get(each.getVersion().getRangeId())
+                    .checkRanking(
+                        response.getShardId(),
+                        each.getVersion().getEpoch(),
+                        each.getPublishedAtMillis())));
   }
 
   /**

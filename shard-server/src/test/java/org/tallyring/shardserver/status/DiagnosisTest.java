@@ -86,9 +86,8 @@ final class DiagnosisTest {
             "a",
             new Versioned<>(0, assignment.build()),
             IDS.stream()
-                .map(
-                    id ->
-                        RangeRecord.newBuilder().setOwner(id).setEpoch(1).setServing(true).build())
+                .map(id ->
+                    RangeRecord.newBuilder().setOwner(id).setEpoch(1).setServing(true).build())
                 .toList(),
             NamespaceCatalog.EMPTY,
             live,

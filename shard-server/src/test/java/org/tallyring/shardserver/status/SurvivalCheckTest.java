@@ -179,13 +179,8 @@ final class SurvivalCheckTest {
               live.firstKey(),
               new Versioned<>(0, AssignmentTarget.newBuilder().addAllOwners(owners).build()),
               owners.stream()
-                  .map(
-                      id ->
-                          RangeRecord.newBuilder()
-                              .setOwner(id)
-                              .setEpoch(1)
-                              .setServing(true)
-                              .build())
+                  .map(id ->
+                      RangeRecord.newBuilder().setOwner(id).setEpoch(1).setServing(true).build())
                   .toList(),
               NamespaceCatalog.EMPTY,
               live,

@@ -102,11 +102,10 @@ final class AlertCheck implements AutoCloseable {
       await()
           .pollInSameThread()
           .atMost(DELIVERY_TIMEOUT)
-          .until(
-              () -> {
-                missing.removeAll(Set.copyOf(receiver.keys().values()));
-                return missing.isEmpty();
-              });
+          .until(() -> {
+            missing.removeAll(Set.copyOf(receiver.keys().values()));
+            return missing.isEmpty();
+          });
     } catch (ConditionTimeoutException late) {
       differences.add(missing.size() + " of " + crossings() + " alerts did not arrive");
     }

@@ -160,11 +160,10 @@ public final class ChaosRun implements AutoCloseable {
     try {
       Consumer<Runnable> surrounding = fault.fillsDisks() ? aroundFullDisks : Runnable::run;
       load.expectFullDisks(fault.fillsDisks());
-      surrounding.accept(
-          () -> {
-            fault.inject(stage);
-            stage.recover();
-          });
+      surrounding.accept(() -> {
+        fault.inject(stage);
+        stage.recover();
+      });
       load.expectFullDisks(false);
     } catch (RuntimeException | AssertionError failed) {
       throw recoveryFailure(fault, startNanos, failed);
@@ -305,11 +304,10 @@ public final class ChaosRun implements AutoCloseable {
     Verdict after = compare("after the restart");
     differences.addAll(load.wrongReads());
     differences.addAll(rankings.differences());
-    faultStats.forEach(
-        (fault, stats) ->
-            Figures.print(
-                "%s: happened %d times, write gaps %s ms",
-                fault.text(), stats.times(), stats.gapsMillis.stream().sorted().toList()));
+    faultStats.forEach((fault, stats) ->
+        Figures.print(
+            "%s: happened %d times, write gaps %s ms",
+            fault.text(), stats.times(), stats.gapsMillis.stream().sorted().toList()));
     Figures.print(
         "not injected: %s",
         Arrays.stream(Fault.values())

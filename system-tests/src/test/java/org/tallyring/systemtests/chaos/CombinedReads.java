@@ -117,14 +117,13 @@ final class CombinedReads implements AutoCloseable {
     return client
         .async()
         .query(Query.of(metric).ranksOf(wanted))
-        .thenAccept(
-            result -> {
-              QueryResponse all = result.toProto();
-              for (int i = 0; i < checks.size(); i++) {
-                QueryRow.Builder root = QueryRow.newBuilder().addRows(all.getTotal().getRows(i));
-                checks.get(i).accept(all.toBuilder().setTotal(root).build());
-              }
-            });
+        .thenAccept(result -> {
+          QueryResponse all = result.toProto();
+          for (int i = 0; i < checks.size(); i++) {
+            QueryRow.Builder root = QueryRow.newBuilder().addRows(all.getTotal().getRows(i));
+            checks.get(i).accept(all.toBuilder().setTotal(root).build());
+          }
+        });
   }
 
   private String anyKey() {

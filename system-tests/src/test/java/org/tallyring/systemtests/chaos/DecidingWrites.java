@@ -193,16 +193,14 @@ public final class DecidingWrites implements AutoCloseable {
     deletion =
         client
             .recordAsync(Increment.forKey(key).amount("units", 500).amount("revenue", 999).build())
-            .thenApplyAsync(
-                recorded ->
-                    await()
-                        .atMost(DEADLINE)
-                        .dontCatchUncaughtExceptions()
-                        .ignoreExceptionsInstanceOf(TallyringException.class)
-                        .until(
-                            () ->
-                                client.namespaces().deleteKeysFromMetric(NAMESPACE, "revenue", key),
-                            deleted -> true));
+            .thenApplyAsync(recorded ->
+                await()
+                    .atMost(DEADLINE)
+                    .dontCatchUncaughtExceptions()
+                    .ignoreExceptionsInstanceOf(TallyringException.class)
+                    .until(
+                        () -> client.namespaces().deleteKeysFromMetric(NAMESPACE, "revenue", key),
+                        deleted -> true));
     expect(key + " deletion", 1L, deletion);
   }
 
@@ -218,15 +216,14 @@ public final class DecidingWrites implements AutoCloseable {
 
   private void expect(String write, Object outcome, CompletableFuture<?> future) {
     CompletableFuture<?> checked =
-        future.handle(
-            (actual, failure) -> {
-              if (!outcome.equals(actual)) {
-                differences.add(
-                    "%s: %s (expected: %s)"
-                        .formatted(write, failure == null ? actual : failure, outcome));
-              }
-              return outcome;
-            });
+        future.handle((actual, failure) -> {
+          if (!outcome.equals(actual)) {
+            differences.add(
+                "%s: %s (expected: %s)"
+                    .formatted(write, failure == null ? actual : failure, outcome));
+          }
+          return outcome;
+        });
     outcomes = CompletableFuture.allOf(outcomes, checked);
   }
 
@@ -238,11 +235,10 @@ public final class DecidingWrites implements AutoCloseable {
     assertThat(api.counts(SEARCHES, "terms", List.copyOf(terms.keySet()))).isEqualTo(terms);
     expected
         .rowMap()
-        .forEach(
-            (metric, counts) ->
-                assertThat(api.counts(NAMESPACE, metric, List.copyOf(counts.keySet())))
-                    .as(metric)
-                    .isEqualTo(counts));
+        .forEach((metric, counts) ->
+            assertThat(api.counts(NAMESPACE, metric, List.copyOf(counts.keySet())))
+                .as(metric)
+                .isEqualTo(counts));
   }
 
   @Override

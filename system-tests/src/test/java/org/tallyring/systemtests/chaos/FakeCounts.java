@@ -43,13 +43,12 @@ final class FakeCounts implements CountSource {
   public List<TopK.Item> top(String metric, Slice slice, int k) {
     List<Map.Entry<String, Long>> rows = new ArrayList<>(of(metric, slice).entrySet());
     rows.removeIf(row -> row.getValue() == 0);
-    rows.sort(
-        (a, b) ->
-            a.getValue().equals(b.getValue())
-                ? Arrays.compareUnsigned(
-                    a.getKey().getBytes(StandardCharsets.UTF_8),
-                    b.getKey().getBytes(StandardCharsets.UTF_8))
-                : Long.compare(b.getValue(), a.getValue()));
+    rows.sort((a, b) ->
+        a.getValue().equals(b.getValue())
+            ? Arrays.compareUnsigned(
+                a.getKey().getBytes(StandardCharsets.UTF_8),
+                b.getKey().getBytes(StandardCharsets.UTF_8))
+            : Long.compare(b.getValue(), a.getValue()));
     List<TopK.Item> items = new ArrayList<>();
     for (Map.Entry<String, Long> row : rows.subList(0, Math.min(k, rows.size()))) {
       items.add(new TopK.Item(items.size() + 1, row.getKey(), row.getValue()));

@@ -373,13 +373,12 @@ public enum Fault {
     return Stream.of(values())
         .filter(fault -> fault.text().equals(text))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "fault: "
-                        + text
-                        + " (expected: one of "
-                        + Stream.of(values()).map(Fault::text).toList()
-                        + ")"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "fault: "
+                    + text
+                    + " (expected: one of "
+                    + Stream.of(values()).map(Fault::text).toList()
+                    + ")"));
   }
 }

@@ -78,9 +78,8 @@ final class Flood {
             await("the counts")
                 .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                 .until(() -> server.counts(NAMESPACE, METRIC, keys), counts -> true))
-        .satisfies(
-            counts ->
-                assertThat(Maps.filterValues(counts, count -> count != 0)).isEqualTo(expected));
+        .satisfies(counts ->
+            assertThat(Maps.filterValues(counts, count -> count != 0)).isEqualTo(expected));
   }
 
   private boolean sendMore() {
@@ -95,12 +94,11 @@ final class Flood {
                           Longs.toByteArray(random.nextLong()))));
       random
           .ints(INCREMENTS, 0, KEYS)
-          .forEach(
-              key ->
-                  request
-                      .addIncrementsBuilder()
-                      .setMetric(METRIC)
-                      .setKey(ByteString.copyFromUtf8(keys.get(key))));
+          .forEach(key ->
+              request
+                  .addIncrementsBuilder()
+                  .setMetric(METRIC)
+                  .setKey(ByteString.copyFromUtf8(keys.get(key))));
       // Every tenth caller is impatient enough to leave while its batches are on their way.
       send(
           request.build(),

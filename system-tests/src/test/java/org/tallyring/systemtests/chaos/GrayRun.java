@@ -120,16 +120,15 @@ public final class GrayRun implements AutoCloseable {
     await("a balanced cluster")
         .pollInterval(Duration.ofSeconds(1))
         .atMost(RECOVERY_TIMEOUT)
-        .untilAsserted(
-            () -> {
-              for (String node : GrayCluster.NODES) {
-                JsonNode status = cluster.status(node);
-                assertThat(status.path("nodes").findValuesAsText("state"))
-                    .containsExactly("up", "up", "up");
-                assertThat(status.path("ranges_to_move").asInt()).isZero();
-                assertThat(problems(status)).isEmpty();
-              }
-            });
+        .untilAsserted(() -> {
+          for (String node : GrayCluster.NODES) {
+            JsonNode status = cluster.status(node);
+            assertThat(status.path("nodes").findValuesAsText("state"))
+                .containsExactly("up", "up", "up");
+            assertThat(status.path("ranges_to_move").asInt()).isZero();
+            assertThat(problems(status)).isEmpty();
+          }
+        });
   }
 
   private static List<String> problems(JsonNode status) {

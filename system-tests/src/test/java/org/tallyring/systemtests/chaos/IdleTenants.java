@@ -129,18 +129,17 @@ public final class IdleTenants implements AutoCloseable {
       Collections.shuffle(earlier, random);
       earlier.stream().limit(resent).forEach(request::addIncrements);
       keys.mapToObj(key -> ByteString.copyFromUtf8("key-" + key))
-          .forEach(
-              key -> {
-                latest.add(
-                    request
-                        .addIncrementsBuilder()
-                        .setMetric(METRIC)
-                        .setKey(key)
-                        .setDelta(1)
-                        .setEventId(ByteString.copyFromUtf8("event-" + eventIds++))
-                        .build());
-                expected.merge(key, 1L, Long::sum);
-              });
+          .forEach(key -> {
+            latest.add(
+                request
+                    .addIncrementsBuilder()
+                    .setMetric(METRIC)
+                    .setKey(key)
+                    .setDelta(1)
+                    .setEventId(ByteString.copyFromUtf8("event-" + eventIds++))
+                    .build());
+            expected.merge(key, 1L, Long::sum);
+          });
       pending = request.build();
     }
 

@@ -155,9 +155,8 @@ final class NodeProbe {
                   () -> node.counts(namespace, RestBatches.METRIC, RestBatches.KEYS), any -> true);
       return RestBatches.KEYS.stream()
           .filter(key -> counts.getOrDefault(key, 0L) != expected)
-          .map(
-              key ->
-                  "%s, %s: %s (expected: %d)".formatted(namespace, key, counts.get(key), expected))
+          .map(key ->
+              "%s, %s: %s (expected: %d)".formatted(namespace, key, counts.get(key), expected))
           .toList();
     }
   }

@@ -94,12 +94,10 @@ final class RankingReads implements AutoCloseable {
   void awaitFresh(Instant settledAt) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () ->
-                assertThat(asOfTimes)
-                    .as("complete rankings since %s; last failure: %s", settledAt, lastFailure)
-                    .allMatch(
-                        times -> times.tailSet(settledAt.plusMillis(1)).size() >= FRESH_RESULTS));
+        .untilAsserted(() ->
+            assertThat(asOfTimes)
+                .as("complete rankings since %s; last failure: %s", settledAt, lastFailure)
+                .allMatch(times -> times.tailSet(settledAt.plusMillis(1)).size() >= FRESH_RESULTS));
   }
 
   long responses() {

@@ -58,10 +58,9 @@ public final class ReadsAfterWrites {
     ranks.sending(sent);
     return client
         .recordAsync(Increment.of(sent.metric(), sent.key()))
-        .thenRun(
-            () -> {
-              counts.acknowledged(key, sent.delta());
-              ranks.acknowledged(sent);
-            });
+        .thenRun(() -> {
+          counts.acknowledged(key, sent.delta());
+          ranks.acknowledged(sent);
+        });
   }
 }

@@ -46,26 +46,24 @@ public final class Replays {
       ClusterApi api, int ranges, Set<Integer> verified, List<String> differences) {
     await("all ranges verified")
         .atMost(TIMEOUT)
-        .ignoreExceptionsMatching(
-            failure ->
-                switch (Status.fromThrowable(failure).getCode()) {
-                  case UNAVAILABLE, DEADLINE_EXCEEDED -> true;
-                  default -> false;
-                })
-        .until(
-            () -> {
-              Iterator<VerifyRangesResponse> responses =
-                  api.admin().verifyRanges(allBut(verified, ranges));
-              while (responses.hasNext()) {
-                RangeVerification range = responses.next().getRange();
-                if (range.getProblem().isEmpty() && verified.add(range.getRangeId())) {
-                  range.getMismatchesList().stream()
-                      .limit(1)
-                      .forEach(mismatch -> differences.add(text(range, mismatch)));
-                }
-              }
-              return verified.size() == ranges;
-            });
+        .ignoreExceptionsMatching(failure ->
+            switch (Status.fromThrowable(failure).getCode()) {
+              case UNAVAILABLE, DEADLINE_EXCEEDED -> true;
+              default -> false;
+            })
+        .until(() -> {
+          Iterator<VerifyRangesResponse> responses =
+              api.admin().verifyRanges(allBut(verified, ranges));
+          while (responses.hasNext()) {
+            RangeVerification range = responses.next().getRange();
+            if (range.getProblem().isEmpty() && verified.add(range.getRangeId())) {
+              range.getMismatchesList().stream()
+                  .limit(1)
+                  .forEach(mismatch -> differences.add(text(range, mismatch)));
+            }
+          }
+          return verified.size() == ranges;
+        });
   }
 
   /** A call ends after a few seconds, so the next one requests only the remaining ranges. */

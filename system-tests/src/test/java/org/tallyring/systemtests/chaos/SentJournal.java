@@ -91,29 +91,27 @@ public final class SentJournal implements AutoCloseable {
     BitSet inDoubt = new BitSet();
     BitSet rejected = new BitSet();
     Map<String, BitSet> idsByMarker = Map.of("=", counted, "?", inDoubt, "-", rejected);
-    lines(
-        columns -> {
-          BitSet ids = idsByMarker.get(columns[0]);
-          if (ids != null) {
-            ids.set(Integer.parseInt(columns[1]));
-          }
-        });
+    lines(columns -> {
+      BitSet ids = idsByMarker.get(columns[0]);
+      if (ids != null) {
+        ids.set(Integer.parseInt(columns[1]));
+      }
+    });
     rejected.andNot(inDoubt);
-    lines(
-        columns -> {
-          if (columns[0].equals("+")) {
-            Sent sent =
-                new Sent(
-                    Long.parseLong(columns[1]),
-                    columns[2],
-                    columns[3],
-                    Long.parseLong(columns[4]),
-                    Long.parseLong(columns[5]));
-            int id = Math.toIntExact(sent.id());
-            Outcome unacknowledged = rejected.get(id) ? Outcome.REJECTED : Outcome.IN_DOUBT;
-            reader.accept(sent, counted.get(id) ? Outcome.COUNTED : unacknowledged);
-          }
-        });
+    lines(columns -> {
+      if (columns[0].equals("+")) {
+        Sent sent =
+            new Sent(
+                Long.parseLong(columns[1]),
+                columns[2],
+                columns[3],
+                Long.parseLong(columns[4]),
+                Long.parseLong(columns[5]));
+        int id = Math.toIntExact(sent.id());
+        Outcome unacknowledged = rejected.get(id) ? Outcome.REJECTED : Outcome.IN_DOUBT;
+        reader.accept(sent, counted.get(id) ? Outcome.COUNTED : unacknowledged);
+      }
+    });
   }
 
   private interface Line {

@@ -150,13 +150,12 @@ final class Stage {
 
   /** As {@link #failMachine}, for that node and another one. */
   void failTwoMachines(Consumer<String> failure) {
-    failMachine(
-        first -> {
-          List<String> victims = List.of(first, any(peersOf(first)));
-          // Frozen first, so that neither takes over the ranges of the other.
-          victims.forEach(this::pause);
-          victims.forEach(failure);
-        });
+    failMachine(first -> {
+      List<String> victims = List.of(first, any(peersOf(first)));
+      // Frozen first, so that neither takes over the ranges of the other.
+      victims.forEach(this::pause);
+      victims.forEach(failure);
+    });
   }
 
   /** Keeps the fault in effect for the given time, and then until all ranges acknowledge writes. */
@@ -421,12 +420,11 @@ final class Stage {
     links().heal();
     paused.stream()
         .map(cluster::role)
-        .forEach(
-            process -> {
-              if (process.isAlive()) {
-                process.resume();
-              }
-            });
+        .forEach(process -> {
+          if (process.isAlive()) {
+            process.resume();
+          }
+        });
     paused.clear();
     long begin = load.now();
     cluster.launchAll();
@@ -447,10 +445,9 @@ final class Stage {
     await("every shard to have its share")
         .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                cluster.api().topology().getShardsList().stream()
-                    .allMatch(shard -> shard.getState() == MemberState.MEMBER_STATE_ACTIVE));
+        .until(() ->
+            cluster.api().topology().getShardsList().stream()
+                .allMatch(shard -> shard.getState() == MemberState.MEMBER_STATE_ACTIVE));
     pass(time);
   }
 

@@ -237,24 +237,21 @@ final class ClientScenariosIT {
       AtomicInteger ticks = new AtomicInteger();
       await()
           .pollInterval(Duration.ofMillis(110))
-          .until(
-              () -> {
-                int tick = ticks.incrementAndGet();
-                if (tick == 8 && failing != null) {
-                  failing.role("shard-3").kill9();
-                }
-                services.forEach(
-                    service ->
-                        keys.forEach(
-                            key ->
-                                service.send(
-                                    "record",
-                                    "stock",
-                                    key,
-                                    Integer.toString(tick % 2 == 1 ? tick : 1 - tick),
-                                    "")));
-                return tick == 21;
-              });
+          .until(() -> {
+            int tick = ticks.incrementAndGet();
+            if (tick == 8 && failing != null) {
+              failing.role("shard-3").kill9();
+            }
+            services.forEach(service ->
+                keys.forEach(key ->
+                    service.send(
+                        "record",
+                        "stock",
+                        key,
+                        Integer.toString(tick % 2 == 1 ? tick : 1 - tick),
+                        "")));
+            return tick == 21;
+          });
 
       for (Service service : services) {
         service.flush();
@@ -284,15 +281,13 @@ final class ClientScenariosIT {
       AtomicInteger ticks = new AtomicInteger();
       await()
           .pollInterval(Duration.ofMillis(110))
-          .until(
-              () -> {
-                int level = ticks.incrementAndGet();
-                if (level <= 20) {
-                  services.forEach(
-                      service -> service.send("value", "level", "tank", "" + level, ""));
-                }
-                return level == 25;
-              });
+          .until(() -> {
+            int level = ticks.incrementAndGet();
+            if (level <= 20) {
+              services.forEach(service -> service.send("value", "level", "tank", "" + level, ""));
+            }
+            return level == 25;
+          });
     } finally {
       cluster.process().resume();
     }

@@ -192,18 +192,17 @@ public final class JavaDriver {
   /** Returns a future that completes normally once the outcome is printed. */
   private static CompletableFuture<?> reported(
       String key, CompletableFuture<RecordResult> outcome) {
-    return outcome.handle(
-        (result, failure) -> {
-          if (failure == null) {
-            print(result == RecordResult.APPLIED ? "counted" : "duplicate", key);
-          } else {
-            Throwable cause =
-                Objects.requireNonNullElse(
-                    failure instanceof CompletionException ? failure.getCause() : null, failure);
-            printFailure(key, (TallyringException) cause);
-          }
-          return key;
-        });
+    return outcome.handle((result, failure) -> {
+      if (failure == null) {
+        print(result == RecordResult.APPLIED ? "counted" : "duplicate", key);
+      } else {
+        Throwable cause =
+            Objects.requireNonNullElse(
+                failure instanceof CompletionException ? failure.getCause() : null, failure);
+        printFailure(key, (TallyringException) cause);
+      }
+      return key;
+    });
   }
 
   private static void printFailure(String key, TallyringException failure) {

@@ -187,12 +187,11 @@ final class RateLimiterRecipesIT {
         HttpRequest.newBuilder(app.uri).header("x-customer", app.key(customer)).build();
     CompletableFuture<Reply> reply =
         http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
-            .thenApply(
-                response ->
-                    new Reply(
-                        response.statusCode(),
-                        response.headers().firstValue("RateLimit").orElse(""),
-                        response.headers().firstValue("Retry-After").orElse("")));
+            .thenApply(response ->
+                new Reply(
+                    response.statusCode(),
+                    response.headers().firstValue("RateLimit").orElse(""),
+                    response.headers().firstValue("Retry-After").orElse("")));
     app.replies.computeIfAbsent(customer, first -> new ArrayList<>()).add(reply);
     return reply;
   }
@@ -203,11 +202,10 @@ final class RateLimiterRecipesIT {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(100))
-        .until(
-            () -> {
-              apps.forEach(app -> replies.add(call(app, prefix + replies.size())));
-              return replies.size() == rounds * apps.size();
-            });
+        .until(() -> {
+          apps.forEach(app -> replies.add(call(app, prefix + replies.size())));
+          return replies.size() == rounds * apps.size();
+        });
     return replies;
   }
 
@@ -277,21 +275,20 @@ final class RateLimiterRecipesIT {
     List<String> keys = app.replies.keySet().stream().map(app::key).toList();
     Map<String, Long> calls = cluster.api().counts("web", "calls", keys);
     Map<String, Long> served = cluster.api().counts("web", "served", keys);
-    app.replies.forEach(
-        (customer, futures) -> {
-          List<Reply> replies = futures.stream().map(CompletableFuture::join).toList();
-          long allowed = replies.stream().filter(Reply::allowed).count();
-          long failedOpen = replies.stream().filter(Reply::failedOpen).count();
-          long undecided = replies.stream().filter(Reply::undecided).count();
-          long earlier = customer.equals("monthly") ? ALREADY_USED : 0;
-          String context = app.command + ": " + customer + ": " + replies;
-          assertThat(replies).as(context).map(Reply::status).isSubsetOf(200, 429, 502);
-          assertThat(served.getOrDefault(app.key(customer), 0L))
-              .as(context)
-              .isEqualTo(allowed + failedOpen);
-          assertThat(calls.getOrDefault(app.key(customer), 0L) - earlier)
-              .as(context)
-              .isBetween(allowed, allowed + undecided);
-        });
+    app.replies.forEach((customer, futures) -> {
+      List<Reply> replies = futures.stream().map(CompletableFuture::join).toList();
+      long allowed = replies.stream().filter(Reply::allowed).count();
+      long failedOpen = replies.stream().filter(Reply::failedOpen).count();
+      long undecided = replies.stream().filter(Reply::undecided).count();
+      long earlier = customer.equals("monthly") ? ALREADY_USED : 0;
+      String context = app.command + ": " + customer + ": " + replies;
+      assertThat(replies).as(context).map(Reply::status).isSubsetOf(200, 429, 502);
+      assertThat(served.getOrDefault(app.key(customer), 0L))
+          .as(context)
+          .isEqualTo(allowed + failedOpen);
+      assertThat(calls.getOrDefault(app.key(customer), 0L) - earlier)
+          .as(context)
+          .isBetween(allowed, allowed + undecided);
+    });
   }
 }

@@ -50,10 +50,9 @@ final class ClusterReadiness {
         .atMost(BALANCE_TIMEOUT)
         .failFast("a process ended", hasProcessEnded)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                aggregators.stream().allMatch(api -> isComplete(api.topology(), shards))
-                    && (!layout.isOfNodes() || isStorageComplete()));
+        .until(() ->
+            aggregators.stream().allMatch(api -> isComplete(api.topology(), shards))
+                && (!layout.isOfNodes() || isStorageComplete()));
   }
 
   private static boolean isComplete(Topology topology, List<String> shards) {

@@ -41,7 +41,8 @@ public final class DebianHosts implements AutoCloseable {
       mount --bind "$2" "$3"
       ip link set lo up
       echo booted
-      exec cat""";
+      exec cat\
+      """;
 
   private final Processes processes;
   private final Path root;

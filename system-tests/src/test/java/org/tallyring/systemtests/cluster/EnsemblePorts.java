@@ -54,9 +54,8 @@ record EnsemblePorts(int first, int servers) {
   /** The value of {@code zookeeper.servers}. */
   String peers() {
     return numbers()
-        .mapToObj(
-            number ->
-                number + "@" + host(number) + ":" + quorumPort(number) + ":" + electionPort(number))
+        .mapToObj(number ->
+            number + "@" + host(number) + ":" + quorumPort(number) + ":" + electionPort(number))
         .collect(Collectors.joining(","));
   }
 

@@ -50,11 +50,10 @@ public final class ZooKeeperLinks implements AutoCloseable {
     Map<String, String> addresses = new LinkedHashMap<>();
     ports
         .numbers()
-        .forEach(
-            other ->
-                addresses.put(
-                    EnsemblePorts.host(other),
-                    other == number ? "127.0.0.1" : address(number).getHostAddress()));
+        .forEach(other ->
+            addresses.put(
+                EnsemblePorts.host(other),
+                other == number ? "127.0.0.1" : address(number).getHostAddress()));
     return addresses;
   }
 

@@ -70,10 +70,10 @@ final class DockerIT {
     assertThat(
             terminal.run(
                 """
-        tally namespace create own
-        tally record --namespace own lamp
-        tally count --namespace own --output tsv lamp
-        """))
+                tally namespace create own
+                tally record --namespace own lamp
+                tally count --namespace own --output tsv lamp
+                """))
         .endsWith("lamp\t1\n");
   }
 

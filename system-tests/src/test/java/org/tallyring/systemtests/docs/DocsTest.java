@@ -95,15 +95,14 @@ final class DocsTest {
   @Test
   void everyLinkResolves() {
     List<String> dead = new ArrayList<>();
-    pages.forEach(
-        (page, text) -> {
-          for (MatchResult link : matches(LINK, text)) {
-            String target = link.group(1);
-            if (!target.matches("[a-z]+:.*") && !resolves(page, target)) {
-              dead.add(page + ": " + target);
-            }
-          }
-        });
+    pages.forEach((page, text) -> {
+      for (MatchResult link : matches(LINK, text)) {
+        String target = link.group(1);
+        if (!target.matches("[a-z]+:.*") && !resolves(page, target)) {
+          dead.add(page + ": " + target);
+        }
+      }
+    });
     assertThat(dead).isEmpty();
   }
 
@@ -130,14 +129,13 @@ final class DocsTest {
     Map<Path, String> files = new TreeMap<>(sources);
     files.putAll(otherFiles);
     List<String> missing = new ArrayList<>();
-    files.forEach(
-        (file, text) -> {
-          for (MatchResult path : matches(PAGE_PATH, text)) {
-            if (!pages.containsKey(DOCS.resolve(path.group(1)))) {
-              missing.add(file + ": " + path.group());
-            }
-          }
-        });
+    files.forEach((file, text) -> {
+      for (MatchResult path : matches(PAGE_PATH, text)) {
+        if (!pages.containsKey(DOCS.resolve(path.group(1)))) {
+          missing.add(file + ": " + path.group());
+        }
+      }
+    });
     assertThat(missing).isEmpty();
   }
 
@@ -168,18 +166,17 @@ final class DocsTest {
   @Test
   void everyClassThatIsNamedExists() {
     List<String> unknown = new ArrayList<>();
-    pages.forEach(
-        (page, text) -> {
-          // The changelog also names the classes that a release deleted.
-          if (page.toString().endsWith("changelog.md")) {
-            return;
-          }
-          for (MatchResult name : matches(CLASS, text)) {
-            if (!EXTERNAL_CLASSES.contains(name.group(2)) && !exists(name)) {
-              unknown.add(page + ": " + name.group());
-            }
-          }
-        });
+    pages.forEach((page, text) -> {
+      // The changelog also names the classes that a release deleted.
+      if (page.toString().endsWith("changelog.md")) {
+        return;
+      }
+      for (MatchResult name : matches(CLASS, text)) {
+        if (!EXTERNAL_CLASSES.contains(name.group(2)) && !exists(name)) {
+          unknown.add(page + ": " + name.group());
+        }
+      }
+    });
     assertThat(unknown).isEmpty();
   }
 
@@ -190,12 +187,11 @@ final class DocsTest {
         Pattern.compile("\\b" + (name.group(3) == null ? name.group(2) : name.group(3)) + "\\b");
     Pattern declared = Pattern.compile("\\b(message|service|rpc|enum) " + name.group(2) + "\\b");
     return sources.entrySet().stream()
-        .filter(
-            source ->
-                source.getKey().toString().endsWith(file)
-                    || (source.getKey().toString().endsWith(".proto")
-                        && name.group(1).isEmpty()
-                        && declared.matcher(source.getValue()).find()))
+        .filter(source ->
+            source.getKey().toString().endsWith(file)
+                || (source.getKey().toString().endsWith(".proto")
+                    && name.group(1).isEmpty()
+                    && declared.matcher(source.getValue()).find()))
         .anyMatch(source -> member.matcher(source.getValue()).find());
   }
 
@@ -211,10 +207,9 @@ final class DocsTest {
     assertThat(listed)
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(ErrorReason.values())
-                .filter(
-                    reason ->
-                        reason != ErrorReason.UNRECOGNIZED
-                            && reason != ErrorReason.ERROR_REASON_UNSPECIFIED)
+                .filter(reason ->
+                    reason != ErrorReason.UNRECOGNIZED
+                        && reason != ErrorReason.ERROR_REASON_UNSPECIFIED)
                 .map(reason -> reason.name().substring(REASON.length()))
                 .toList());
   }

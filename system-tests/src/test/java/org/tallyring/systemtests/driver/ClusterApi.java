@@ -223,11 +223,10 @@ public final class ClusterApi implements AutoCloseable {
         // A range is briefly unavailable during a hand-off.
         .ignoreExceptionsMatching(
             failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE)
-        .until(
-            () -> {
-              var asOf = rankings().getTopK(request).getLabel().getAsOfTime();
-              return !Instant.ofEpochSecond(asOf.getSeconds(), asOf.getNanos()).isBefore(now);
-            });
+        .until(() -> {
+          var asOf = rankings().getTopK(request).getLabel().getAsOfTime();
+          return !Instant.ofEpochSecond(asOf.getSeconds(), asOf.getNanos()).isBefore(now);
+        });
   }
 
   @Override

@@ -55,29 +55,25 @@ public final class DebeziumConnector {
     try (DebeziumEngine<ChangeEvent<String, String>> engine =
         DebeziumEngine.create(Json.class)
             .using(settings)
-            .using(
-                (success, message, error) -> {
-                  if (success) {
-                    ended.complete(null);
-                  } else {
-                    ended.completeExceptionally(new AssertionError(message, error));
-                  }
-                })
-            .notifying(
-                (batch, committer) -> {
-                  for (ChangeEvent<String, String> event : batch) {
-                    committer.markProcessed(event);
-                  }
-                  committer.markBatchFinished();
-                  events.addAll(batch);
-                })
+            .using((success, message, error) -> {
+              if (success) {
+                ended.complete(null);
+              } else {
+                ended.completeExceptionally(new AssertionError(message, error));
+              }
+            })
+            .notifying((batch, committer) -> {
+              for (ChangeEvent<String, String> event : batch) {
+                committer.markProcessed(event);
+              }
+              committer.markBatchFinished();
+              events.addAll(batch);
+            })
             .build()) {
       new Thread(engine, "debezium").start();
       await()
-          .until(
-              () ->
-                  ended.isDone()
-                      || events.stream().anyMatch(event -> event.value().contains(last)));
+          .until(() ->
+              ended.isDone() || events.stream().anyMatch(event -> event.value().contains(last)));
       // Throws the engine's failure, if it has one.
       ended.getNow(null);
     }

@@ -77,11 +77,10 @@ public final class KafkaBroker {
     KafkaBroker broker = new KafkaBroker(processes);
     await("the topic to be created")
         .ignoreExceptions()
-        .until(
-            () -> {
-              broker.createTopic();
-              return true;
-            });
+        .until(() -> {
+          broker.createTopic();
+          return true;
+        });
     return broker;
   }
 

@@ -111,18 +111,17 @@ public final class TruthChecks {
     api.awaitFreshRankings(namespace, tops.keySet().iterator().next());
     tops.entrySet().stream()
         .limit(1)
-        .forEach(
-            top ->
-                assertTop(
-                    top.getValue(),
-                    "--namespace",
-                    namespace,
-                    "--metric",
-                    top.getKey(),
-                    "--window",
-                    "all",
-                    "-k",
-                    "20"));
+        .forEach(top ->
+            assertTop(
+                top.getValue(),
+                "--namespace",
+                namespace,
+                "--metric",
+                top.getKey(),
+                "--window",
+                "all",
+                "-k",
+                "20"));
     tops.forEach((metric, truth) -> assertRest(truth, namespace, metric, "window=all&k=20"));
   }
 

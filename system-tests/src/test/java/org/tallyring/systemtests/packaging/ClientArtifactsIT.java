@@ -393,10 +393,9 @@ final class ClientArtifactsIT {
 
     assertThat(others)
         .isNotEmpty()
-        .allMatch(
-            name ->
-                name.matches("META-INF/(MANIFEST\\.MF|(LICENSE|NOTICE|license/).*)")
-                    || name.startsWith("META-INF/services/org.tallyring.shaded.")
-                    || name.startsWith("META-INF/native/liborg_tallyring_shaded_"));
+        .allMatch(name ->
+            name.matches("META-INF/(MANIFEST\\.MF|(LICENSE|NOTICE|license/).*)")
+                || name.startsWith("META-INF/services/org.tallyring.shaded.")
+                || name.startsWith("META-INF/native/liborg_tallyring_shaded_"));
   }
 }

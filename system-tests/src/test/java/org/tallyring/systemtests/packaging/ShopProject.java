@@ -147,9 +147,9 @@ final class ShopProject {
     StringBuilder imports = new StringBuilder();
     boms.forEach(bom -> imports.append(dependency(bom, "<type>pom</type><scope>import</scope>")));
     return """
-        <dependencyManagement><dependencies>%s</dependencies></dependencyManagement>
-        <dependencies>%s</dependencies>
-        """
+    <dependencyManagement><dependencies>%s</dependencies></dependencyManagement>
+    <dependencies>%s</dependencies>
+    """
         .formatted(imports, dependencies);
   }
 

@@ -61,12 +61,11 @@ public final class InProcessCommands {
   public static int run(
       List<String> arguments, OutputStream out, OutputStream err, Duration atMost) {
     FutureTask<Object> command =
-        new FutureTask<>(
-            () ->
-                PROGRAM
-                    .loadClass(Entry.class.getName())
-                    .getMethod("run", List.class, OutputStream.class, OutputStream.class)
-                    .invoke(null, arguments, out, err));
+        new FutureTask<>(() ->
+            PROGRAM
+                .loadClass(Entry.class.getName())
+                .getMethod("run", List.class, OutputStream.class, OutputStream.class)
+                .invoke(null, arguments, out, err));
     Thread thread = new Thread(command, "tally " + arguments.get(0));
     thread.setContextClassLoader(PROGRAM);
     thread.setDaemon(true);

@@ -47,12 +47,11 @@ public final class CuttingProxy implements AutoCloseable {
 
   private final ServerSocket listener;
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "cutting-proxy");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "cutting-proxy");
+        thread.setDaemon(true);
+        return thread;
+      });
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Void> accepting;
   private final Random random;

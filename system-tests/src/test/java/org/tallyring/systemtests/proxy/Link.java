@@ -39,12 +39,11 @@ public final class Link implements AutoCloseable {
   private final Route route;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "link");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "link");
+        thread.setDaemon(true);
+        return thread;
+      });
   private final Object lock = new Object();
   private boolean isCut;
   private final Set<Integer> cutPorts = new HashSet<>();

@@ -49,19 +49,18 @@ final class Baseline {
     Function<Stream<Integer>, List<Interval>> counted =
         distances ->
             distances
-                .filter(
-                    days ->
-                        totals.getOrDefault(days, 0L) != 0
-                            || (days % 7 == 0
-                                && unit == Unit.HOUR
-                                && earlier.containsKey(days)
-                                && totals(
-                                            List.of(
-                                                Interval.of(
-                                                    Unit.DAY,
-                                                    query.interval().start().minusDays(days))))
-                                        .get(0)
-                                    != 0))
+                .filter(days ->
+                    totals.getOrDefault(days, 0L) != 0
+                        || (days % 7 == 0
+                            && unit == Unit.HOUR
+                            && earlier.containsKey(days)
+                            && totals(
+                                        List.of(
+                                            Interval.of(
+                                                Unit.DAY,
+                                                query.interval().start().minusDays(days))))
+                                    .get(0)
+                                != 0))
                 .limit(4)
                 .map(earlier::get)
                 .toList();
@@ -75,10 +74,9 @@ final class Baseline {
             ? Usual.DEFAULT_NOISE
             : Usual.noise(
                 IntStream.range(0, 7)
-                    .mapToObj(
-                        weekday ->
-                            Doubles.toArray(
-                                Maps.filterKeys(totals, days -> days % 7 == weekday).values()))
+                    .mapToObj(weekday ->
+                        Doubles.toArray(
+                            Maps.filterKeys(totals, days -> days % 7 == weekday).values()))
                     .toList(),
                 minorUnits());
   }

@@ -25,9 +25,8 @@ final class Corrections {
     definition.put(
         "metrics",
         Shop.METRICS.stream()
-            .map(
-                name ->
-                    Map.of("name", name, "labels", Shop.labels(name).stream().limit(1).toList()))
+            .map(name ->
+                Map.of("name", name, "labels", Shop.labels(name).stream().limit(1).toList()))
             .toList());
     return definition;
   }
@@ -65,11 +64,10 @@ final class Corrections {
     admin.deletePrefixFromMetric(namespace, "views", "/shop/");
     List<Fact> remaining = new ArrayList<>(early);
     remaining.removeIf(fact -> fact.metric().equals("views") && fact.key().startsWith("/shop/"));
-    remaining.removeIf(
-        fact ->
-            fact.metric().equals("sales")
-                || List.of("rug", "/shop/Sofa").contains(fact.key())
-                || fact.key().startsWith("/blog/lamp"));
+    remaining.removeIf(fact ->
+        fact.metric().equals("sales")
+            || List.of("rug", "/shop/Sofa").contains(fact.key())
+            || fact.key().startsWith("/blog/lamp"));
 
     List<Fact> late = facts.subList(facts.size() / 2, facts.size());
     record.accept(late);

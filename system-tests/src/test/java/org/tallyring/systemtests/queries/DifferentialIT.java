@@ -87,19 +87,15 @@ final class DifferentialIT {
       for (String metric : Shop.METRICS) {
         String top = "/v1/namespaces/" + shop.namespace() + "/metrics/" + metric + "/top-k";
         await(top)
-            .until(
-                () ->
-                    Instant.parse(cluster.api().get(top).body().path("as_of").asText())
-                        .isAfter(loaded));
+            .until(() ->
+                Instant.parse(cluster.api().get(top).body().path("as_of").asText())
+                    .isAfter(loaded));
       }
       await("history files of " + shop)
-          .until(
-              () ->
-                  Scrape.of(cluster.address())
-                          .sum(
-                              "tallyring_metric_disk_bytes",
-                              "namespace=\"" + shop.namespace() + "\"")
-                      > 0);
+          .until(() ->
+              Scrape.of(cluster.address())
+                      .sum("tallyring_metric_disk_bytes", "namespace=\"" + shop.namespace() + "\"")
+                  > 0);
     }
   }
 
@@ -150,10 +146,9 @@ final class DifferentialIT {
     Findings findings = new Findings();
     Surfaces surfaces = new Surfaces(cluster);
     generate(SEED).limit(QUERIES).toList().parallelStream()
-        .forEach(
-            query ->
-                findings.check(
-                    "GET", query, ExpectedDocument.of(warehouse, query), surfaces.get(query)));
+        .forEach(query ->
+            findings.check(
+                "GET", query, ExpectedDocument.of(warehouse, query), surfaces.get(query)));
     findings.assertNone();
   }
 
@@ -180,11 +175,10 @@ final class DifferentialIT {
     }
     QuerySpec ranking =
         generate(SEED)
-            .filter(
-                query ->
-                    query.is("ranking")
-                        && !query.has("page_size")
-                        && query.toString().matches("\\p{ASCII}*"))
+            .filter(query ->
+                query.is("ranking")
+                    && !query.has("page_size")
+                    && query.toString().matches("\\p{ASCII}*"))
             .findFirst()
             .orElseThrow();
     findings.check("CLI", ranking, ExpectedDocument.of(warehouse, ranking), surfaces.cli(ranking));
@@ -216,9 +210,8 @@ final class DifferentialIT {
               "GET", surfaces.getRanks(ranking, ranks.keys()),
               "POST", surfaces.postRanks(ranking, ranks.keys()),
               "Java", JavaQueries.document(built, client(query).query(built)))
-          .forEach(
-              (surface, actual) ->
-                  findings.check(surface + " " + ranks.keys(), ranking, all, actual));
+          .forEach((surface, actual) ->
+              findings.check(surface + " " + ranks.keys(), ranking, all, actual));
     }
     findings.assertNone();
   }
@@ -245,9 +238,8 @@ final class DifferentialIT {
                 surfaces.post(query),
                 "Java",
                 JavaQueries.document(built, client(query).query(built)))
-            .forEach(
-                (surface, actual) ->
-                    findings.check(surface, query, rank.expected(), rank.comparable(actual)));
+            .forEach((surface, actual) ->
+                findings.check(surface, query, rank.expected(), rank.comparable(actual)));
       }
     }
     findings.assertNone();
@@ -351,14 +343,13 @@ final class DifferentialIT {
         List.of(
             List.of("view", "like", "comment_created"),
             List.of("bookmark", "view", "follow", "like"))) {
-      resolutions.forEach(
-          (days, resolution) -> {
-            Interval time = new Interval(end.minusDays(days), end);
-            assertDeskdrop(
-                "funnel?steps=" + String.join(",", steps),
-                time,
-                ExpectedActivity.funnel(warehouse, "desk", steps, time, resolution));
-          });
+      resolutions.forEach((days, resolution) -> {
+        Interval time = new Interval(end.minusDays(days), end);
+        assertDeskdrop(
+            "funnel?steps=" + String.join(",", steps),
+            time,
+            ExpectedActivity.funnel(warehouse, "desk", steps, time, resolution));
+      });
     }
   }
 

@@ -56,7 +56,8 @@ final class ExpectedActivity {
         SELECT cohort, step, count(*)
         FROM (SELECT step, min(step) OVER (PARTITION BY id) AS cohort
               FROM active WHERE id NOT IN (SELECT id FROM veterans))
-        GROUP BY cohort, step"""
+        GROUP BY cohort, step\
+        """
             .formatted(
                 increments,
                 metric,
@@ -99,7 +100,8 @@ final class ExpectedActivity {
         WITH active AS (SELECT id, metric, %s AS bucket, least(sum(delta), 8)::BIGINT AS n FROM %s WHERE %s
                         GROUP BY id, metric, bucket HAVING sum(delta) > 0),
           events AS MATERIALIZED (SELECT id, metric, bucket, 8 * bucket + unnest(range(n)) AS pos FROM active),
-          step0 AS (SELECT DISTINCT id FROM events)"""
+          step0 AS (SELECT DISTINCT id FROM events)\
+        """
             .formatted(Warehouse.column(resolution), increments, interval.sql());
     List<Long> users = reached(warehouse, events, metrics, ">=");
     List<Long> certain = reached(warehouse, events, metrics, ">");
@@ -133,7 +135,8 @@ final class ExpectedActivity {
       sql.append(
           """
           , step%1$d AS MATERIALIZED (SELECT step%2$d.*, min(pos) AS pos%2$d FROM step%2$d JOIN events USING (id)
-                       WHERE metric = '%3$s' AND %4$s AND %5$s GROUP BY ALL)"""
+                       WHERE metric = '%3$s' AND %4$s AND %5$s GROUP BY ALL)\
+          """
               .formatted(
                   i + 1,
                   i,

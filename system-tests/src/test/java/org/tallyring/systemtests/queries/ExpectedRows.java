@@ -57,12 +57,11 @@ final class ExpectedRows {
         if (ranks) {
           row.put("rank", value.rank());
         }
-        earlier.ifPresent(
-            groups -> {
-              Map<String, Object> compared = group(groups, id);
-              compared.put("rank", Ranker.find(labelValues(groups), name).rank());
-              row.put("compared", compared);
-            });
+        earlier.ifPresent(groups -> {
+          Map<String, Object> compared = group(groups, id);
+          compared.put("rank", Ranker.find(labelValues(groups), name).rank());
+          row.put("compared", compared);
+        });
       }
       addTimeOrKeys(row, name);
       rows.add(row);
@@ -77,12 +76,10 @@ final class ExpectedRows {
     List<Sums> values =
         groups.ids().stream()
             .filter(id -> !id.value().isEmpty())
-            .filter(
-                id ->
-                    !query.ranksKeys()
-                        || (id.slot().isEmpty()
-                                == (query.step().isEmpty() && query.cycle().isEmpty())
-                            && groups.keys(id).stream().anyMatch(ranker::isRanked)))
+            .filter(id ->
+                !query.ranksKeys()
+                    || (id.slot().isEmpty() == (query.step().isEmpty() && query.cycle().isEmpty())
+                        && groups.keys(id).stream().anyMatch(ranker::isRanked)))
             .map(GroupId::value)
             .distinct()
             .map(value -> groups.total(new GroupId(value, "")))
@@ -108,13 +105,12 @@ final class ExpectedRows {
       fields.put(
           "rows",
           slots
-              .map(
-                  slot ->
-                      timeRow(
-                          "value",
-                          slot,
-                          new GroupId(value, slot),
-                          Optional.of(new GroupId(value, slot))))
+              .map(slot ->
+                  timeRow(
+                      "value",
+                      slot,
+                      new GroupId(value, slot),
+                      Optional.of(new GroupId(value, slot))))
               .toList());
     } else {
       addKeys(fields, new GroupId(value, ""), Optional.of(new GroupId(value, "")));
@@ -204,12 +200,11 @@ final class ExpectedRows {
     item.put("id", key.sums().name());
     item.put("rank", key.rank());
     then.map(keys -> Ranker.find(keys, key.sums().name()))
-        .ifPresent(
-            before -> {
-              Map<String, Object> compared = measures(before.sums());
-              compared.put("rank", before.rank());
-              item.put("compared", compared);
-            });
+        .ifPresent(before -> {
+          Map<String, Object> compared = measures(before.sums());
+          compared.put("rank", before.rank());
+          item.put("compared", compared);
+        });
     return item;
   }
 

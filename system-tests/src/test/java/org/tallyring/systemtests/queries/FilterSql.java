@@ -53,11 +53,10 @@ final class FilterSql {
   static String conditions(QuerySpec query, Function<Where, String> count) {
     return query.where().stream()
         .filter(Where::isCondition)
-        .map(
-            condition -> {
-              String unit = query.shop().amount(condition.metric(), 1).toPlainString();
-              return " AND " + condition.sql(unit + " * " + count.apply(condition));
-            })
+        .map(condition -> {
+          String unit = query.shop().amount(condition.metric(), 1).toPlainString();
+          return " AND " + condition.sql(unit + " * " + count.apply(condition));
+        })
         .collect(Collectors.joining("", "true", ""));
   }
 
@@ -69,17 +68,14 @@ final class FilterSql {
   /** The metrics of a query that lack the label of one of its filters. */
   static List<String> unfilteredMetrics(QuerySpec query) {
     return Shop.METRICS.stream()
-        .filter(
-            metric ->
-                query.measured().contains(metric)
-                    || query.list("steps").contains(metric)
-                    || query.where().stream().anyMatch(filter -> filter.metric().equals(metric)))
-        .filter(
-            metric ->
-                query.where().stream()
-                    .anyMatch(
-                        filter ->
-                            !filter.isCondition() && !Shop.labels(metric).contains(filter.name())))
+        .filter(metric ->
+            query.measured().contains(metric)
+                || query.list("steps").contains(metric)
+                || query.where().stream().anyMatch(filter -> filter.metric().equals(metric)))
+        .filter(metric ->
+            query.where().stream()
+                .anyMatch(filter ->
+                    !filter.isCondition() && !Shop.labels(metric).contains(filter.name())))
         .toList();
   }
 }

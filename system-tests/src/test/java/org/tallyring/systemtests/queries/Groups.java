@@ -68,7 +68,8 @@ final class Groups {
         """
         SELECT val, slot, id, %s, %s, %s
         FROM (SELECT *, %s AS slot FROM %s WHERE %s OR %s OR %s OR %s), %s WHERE %s
-        GROUP BY GROUPING SETS ((val, id)%s)"""
+        GROUP BY GROUPING SETS ((val, id)%s)\
+        """
             .formatted(
                 Shop.METRICS.stream()
                     .map(metric -> FilterSql.sum(metric, interval.sql()) + " AS " + metric)

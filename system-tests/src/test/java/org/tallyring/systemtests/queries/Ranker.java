@@ -40,9 +40,8 @@ record Ranker(QuerySpec query, Optional<Baseline> baseline) {
       String[] metrics = score.split("/", -1);
       return Optional.of(query.amount(metrics[1], sums))
           .filter(denominator -> denominator.signum() != 0)
-          .map(
-              denominator ->
-                  query.amount(metrics[0], sums).divide(denominator, 6, RoundingMode.HALF_UP));
+          .map(denominator ->
+              query.amount(metrics[0], sums).divide(denominator, 6, RoundingMode.HALF_UP));
     }
     if (score.isEmpty()) {
       return Optional.of(count);
@@ -64,9 +63,8 @@ record Ranker(QuerySpec query, Optional<Baseline> baseline) {
           && value(sums).orElseThrow().signum() > 0;
     }
     return value(sums)
-        .filter(
-            value ->
-                value.signum() != 0 || query.has("zeros") || query.option("score").contains("/"))
+        .filter(value ->
+            value.signum() != 0 || query.has("zeros") || query.option("score").contains("/"))
         .isPresent();
   }
 

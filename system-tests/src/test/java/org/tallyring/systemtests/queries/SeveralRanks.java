@@ -58,14 +58,13 @@ record SeveralRanks(QuerySpec ranking, List<String> keys) {
   /** The fields that describe the key, or else the others, for both times. */
   private static Map<String, Object> select(Map<?, ?> document, boolean ofKey) {
     Map<String, Object> fields = new HashMap<>();
-    document.forEach(
-        (name, value) -> {
-          if (name.equals("compared") && value instanceof Map<?, ?> compared) {
-            fields.put("compared", select(compared, ofKey));
-          } else if (OF_KEY.contains(name.toString()) == ofKey) {
-            fields.put(name.toString(), value);
-          }
-        });
+    document.forEach((name, value) -> {
+      if (name.equals("compared") && value instanceof Map<?, ?> compared) {
+        fields.put("compared", select(compared, ofKey));
+      } else if (OF_KEY.contains(name.toString()) == ofKey) {
+        fields.put(name.toString(), value);
+      }
+    });
     return fields;
   }
 }

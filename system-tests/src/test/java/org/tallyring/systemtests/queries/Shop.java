@@ -31,10 +31,9 @@ enum Shop {
   static final List<String> KEYS =
       Stream.concat(
               Stream.of("/blog/", "/shop/", "")
-                  .flatMap(
-                      path ->
-                          Stream.of("lamp", "lamp-2", "oak desk", "Sofa", "stühle", "a%_b", "rug")
-                              .map(name -> path + name)),
+                  .flatMap(path ->
+                      Stream.of("lamp", "lamp-2", "oak desk", "Sofa", "stühle", "a%_b", "rug")
+                          .map(name -> path + name)),
               Stream.of("Ａ", "😀"))
           .toList();
 

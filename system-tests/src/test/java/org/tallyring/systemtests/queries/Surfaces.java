@@ -31,14 +31,13 @@ record Surfaces(Standalone cluster) {
       page.path(rows).forEach(first.withArrayProperty(rows)::add);
       if (first.has("others")) {
         page.path(rows)
-            .forEach(
-                row ->
-                    first.put(
-                        "others",
-                        first
-                            .path("others")
-                            .decimalValue()
-                            .subtract(row.path("count").decimalValue())));
+            .forEach(row ->
+                first.put(
+                    "others",
+                    first
+                        .path("others")
+                        .decimalValue()
+                        .subtract(row.path("count").decimalValue())));
       }
     }
     first.remove("next_page_token");

@@ -37,14 +37,13 @@ final class ValueQueries {
 
   /** Few values and whole hours, so that equal values and equal times are common. */
   static List<Fact> facts(Random random) {
-    return Stream.generate(
-            () ->
-                new Fact(
-                    pick(random, STRATEGIES),
-                    pick(random, Shop.KEYS),
-                    Unit.HOUR.floor(SHOP.randomTime(random)).toInstant(),
-                    random.nextInt(-12, 13),
-                    Map.of("country", pick(random, List.of("DE", "FR", "US")))))
+    return Stream.generate(() ->
+            new Fact(
+                pick(random, STRATEGIES),
+                pick(random, Shop.KEYS),
+                Unit.HOUR.floor(SHOP.randomTime(random)).toInstant(),
+                random.nextInt(-12, 13),
+                Map.of("country", pick(random, List.of("DE", "FR", "US")))))
         .limit(6_000)
         .toList();
   }

@@ -247,19 +247,18 @@ final class ApproximationIT {
         set, cluster.tally().replay(set.file(), namespace, options.toArray(String[]::new)));
 
     RelativeErrors errors = new RelativeErrors();
-    users.forEach(
-        (metric, byArticle) -> {
-          GetCountsResponse result = counts(namespace, metric, List.copyOf(byArticle.keySet()));
-          double standardError = result.getLabel().getStandardError();
-          for (KeyCount count : result.getCountsList()) {
-            String article = count.getKey().toStringUtf8();
-            long truth = byArticle.getOrDefault(article, Set.of()).size();
-            assertThat((double) count.getCount())
-                .as("%s of %s", metric, article)
-                .isCloseTo((double) truth, within(STANDARD_ERRORS * standardError * truth));
-            errors.add(count.getCount(), truth);
-          }
-        });
+    users.forEach((metric, byArticle) -> {
+      GetCountsResponse result = counts(namespace, metric, List.copyOf(byArticle.keySet()));
+      double standardError = result.getLabel().getStandardError();
+      for (KeyCount count : result.getCountsList()) {
+        String article = count.getKey().toStringUtf8();
+        long truth = byArticle.getOrDefault(article, Set.of()).size();
+        assertThat((double) count.getCount())
+            .as("%s of %s", metric, article)
+            .isCloseTo((double) truth, within(STANDARD_ERRORS * standardError * truth));
+        errors.add(count.getCount(), truth);
+      }
+    });
     Figures.print("distinct users of %s by article and type: %s", set.namespace(), errors);
     assertThat(errors.size())
         .isEqualTo(users.values().stream().mapToInt(Map::size).sum())
@@ -307,34 +306,32 @@ final class ApproximationIT {
         truth.keySet());
     replayAndAwaitRankings(set, namespace, truth.keySet());
 
-    truth.forEach(
-        (metric, counts) -> {
-          RelativeErrors errors = new RelativeErrors();
-          GetCountsResponse result = counts(namespace, metric, List.copyOf(counts.keySet()));
-          double standardError = result.getLabel().getStandardError();
-          assertThat(standardError).isCloseTo(0.01414, within(0.00001));
-          result
-              .getCountsList()
-              .forEach(
-                  count -> {
-                    long exact = truthOf(counts, count);
-                    if (exact >= LARGE) {
-                      errors.add(count.getCount(), exact);
-                    }
-                  });
-          Figures.print(
-              "morris on %s/%s, counts of %d or more: %s; stated standard error %.2f %%; %d of the"
-                  + " top %d",
-              set.namespace(),
-              metric,
-              LARGE,
-              errors,
-              100 * standardError,
-              recall(namespace, metric, counts),
-              TOP_K);
-          assertThat(errors.rms()).isLessThan(errors.rmsLimit(standardError));
-          assertThat(errors.worst()).isLessThan(STANDARD_ERRORS * standardError);
-        });
+    truth.forEach((metric, counts) -> {
+      RelativeErrors errors = new RelativeErrors();
+      GetCountsResponse result = counts(namespace, metric, List.copyOf(counts.keySet()));
+      double standardError = result.getLabel().getStandardError();
+      assertThat(standardError).isCloseTo(0.01414, within(0.00001));
+      result
+          .getCountsList()
+          .forEach(count -> {
+            long exact = truthOf(counts, count);
+            if (exact >= LARGE) {
+              errors.add(count.getCount(), exact);
+            }
+          });
+      Figures.print(
+          "morris on %s/%s, counts of %d or more: %s; stated standard error %.2f %%; %d of the"
+              + " top %d",
+          set.namespace(),
+          metric,
+          LARGE,
+          errors,
+          100 * standardError,
+          recall(namespace, metric, counts),
+          TOP_K);
+      assertThat(errors.rms()).isLessThan(errors.rmsLimit(standardError));
+      assertThat(errors.worst()).isLessThan(STANDARD_ERRORS * standardError);
+    });
   }
 
   @ParameterizedTest
@@ -351,33 +348,32 @@ final class ApproximationIT {
         truth.keySet());
     replayAndAwaitRankings(set, namespace, truth.keySet());
 
-    truth.forEach(
-        (metric, counts) -> {
-          GetCountsResponse result = counts(namespace, metric, List.copyOf(counts.keySet()));
-          long maxError = result.getLabel().getMaxError();
-          assertThat(result.getLabel().getExact()).isFalse();
-          long worst = 0;
-          long held = 0;
-          for (KeyCount count : result.getCountsList()) {
-            worst = Math.max(worst, Math.abs(count.getCount() - truthOf(counts, count)));
-            held += count.getCount() == 0 ? 0 : 1;
-          }
-          int found = recall(namespace, metric, counts);
-          Figures.print(
-              "heavy hitters on %s/%s: %d of %d keys held, worst error %d, stated maximum %d, best"
-                  + " count %d; %d of the top %d",
-              set.namespace(),
-              metric,
-              held,
-              counts.size(),
-              worst,
-              maxError,
-              counts.values().stream().mapToLong(Long::longValue).max().orElse(0),
-              found,
-              TOP_K);
-          assertThat(worst).isPositive().isLessThanOrEqualTo(maxError);
-          assertThat(held).isLessThanOrEqualTo(Standalone.RANGES * 384);
-        });
+    truth.forEach((metric, counts) -> {
+      GetCountsResponse result = counts(namespace, metric, List.copyOf(counts.keySet()));
+      long maxError = result.getLabel().getMaxError();
+      assertThat(result.getLabel().getExact()).isFalse();
+      long worst = 0;
+      long held = 0;
+      for (KeyCount count : result.getCountsList()) {
+        worst = Math.max(worst, Math.abs(count.getCount() - truthOf(counts, count)));
+        held += count.getCount() == 0 ? 0 : 1;
+      }
+      int found = recall(namespace, metric, counts);
+      Figures.print(
+          "heavy hitters on %s/%s: %d of %d keys held, worst error %d, stated maximum %d, best"
+              + " count %d; %d of the top %d",
+          set.namespace(),
+          metric,
+          held,
+          counts.size(),
+          worst,
+          maxError,
+          counts.values().stream().mapToLong(Long::longValue).max().orElse(0),
+          found,
+          TOP_K);
+      assertThat(worst).isPositive().isLessThanOrEqualTo(maxError);
+      assertThat(held).isLessThanOrEqualTo(Standalone.RANGES * 384);
+    });
   }
 
   private static void replayAndAwaitRankings(DataSet set, String namespace, Set<String> metrics) {

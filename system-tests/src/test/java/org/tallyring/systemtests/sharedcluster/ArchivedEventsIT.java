@@ -49,8 +49,9 @@ final class ArchivedEventsIT {
       new Tenant(cluster)
           .create(
               """
-      'metrics':[{'name':'views','labels':['country']},{'name':'revenue','scale':2},{'name':'level','strategy':'last'},
-      {'name':'users','strategy':'distinct'},{'name':'hits','sampled':true},{'name':'stock','minimum':0},'cart','purchase']""");
+              'metrics':[{'name':'views','labels':['country']},{'name':'revenue','scale':2},{'name':'level','strategy':'last'},
+              {'name':'users','strategy':'distinct'},{'name':'hits','sampled':true},{'name':'stock','minimum':0},'cart','purchase']\
+              """);
   private final Tenant copy = new Tenant(cluster);
   private final Path archive = processes.directory().resolve(shop.name());
 
@@ -81,11 +82,10 @@ final class ArchivedEventsIT {
             "hits/top-k?k=9")) {
       String route = "metrics/" + query + "&key=a&key=b&key=p1&key=p2&key=%20e%CC%81%20";
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(copy.get(route).findValues("items"))
-                      .as(query)
-                      .isEqualTo(shop.get(route).findValues("items")));
+          .untilAsserted(() ->
+              assertThat(copy.get(route).findValues("items"))
+                  .as(query)
+                  .isEqualTo(shop.get(route).findValues("items")));
     }
   }
 
@@ -93,12 +93,13 @@ final class ArchivedEventsIT {
   void aReplayEqualsItsSourceAsTheArchiveGrows() throws SQLException {
     String events =
         """
-      {'key':'a','metric':'views','labels':{'country':'DE'},'delta':4,'event_id':'e1'}
-      {'key':'a','amounts':{'revenue':19.99,'views':2,'users':1},'user':'ada','event_id':'e2'}
-      {'key':'b','metric':'level','value':7}{'key':'b','metric':'level','value':0}
-      {'key':'b','metric':'hits','delta':2,'sample_weight':2.5}
-      {'key':'b','metric':'views','maximum':1,'per':'all'}
-      {'key':'p1','metric':'views'}{'key':'p2','metric':'revenue','delta':-0.05}""";
+        {'key':'a','metric':'views','labels':{'country':'DE'},'delta':4,'event_id':'e1'}
+        {'key':'a','amounts':{'revenue':19.99,'views':2,'users':1},'user':'ada','event_id':'e2'}
+        {'key':'b','metric':'level','value':7}{'key':'b','metric':'level','value':0}
+        {'key':'b','metric':'hits','delta':2,'sample_weight':2.5}
+        {'key':'b','metric':'views','maximum':1,'per':'all'}
+        {'key':'p1','metric':'views'}{'key':'p2','metric':'revenue','delta':-0.05}\
+        """;
     export();
     shop.record(events);
     assertThat(shop.post("events?partial=true", events).body().get("duplicate").asInt())
@@ -290,15 +291,12 @@ final class ArchivedEventsIT {
             "views purchase",
             "e",
             "cart")
-        .forEach(
-            (user, steps) ->
-                shop.record(
-                    Splitter.on(' ')
-                        .splitToStream(steps)
-                        .map(
-                            step ->
-                                "{'key':'%s','metric':'%s','time':%d}".formatted(user, step, now))
-                        .collect(Collectors.joining())));
+        .forEach((user, steps) ->
+            shop.record(
+                Splitter.on(' ')
+                    .splitToStream(steps)
+                    .map(step -> "{'key':'%s','metric':'%s','time':%d}".formatted(user, step, now))
+                    .collect(Collectors.joining())));
     shop.record("{'key':'d','metric':'cart','time':%d}".formatted(now - 3_600_000));
     export();
 

@@ -73,13 +73,8 @@ final class BenchIT {
     assertThat(data).isEmptyDirectory();
     assertThat(ProcessHandle.allProcesses())
         .as("processes that were started in %s", data)
-        .noneMatch(
-            process ->
-                process
-                    .info()
-                    .commandLine()
-                    .map(line -> line.contains(data.toString()))
-                    .orElse(false));
+        .noneMatch(process ->
+            process.info().commandLine().map(line -> line.contains(data.toString())).orElse(false));
   }
 
   @Test

@@ -162,7 +162,8 @@ final class ChangeEventsIT {
         .post(
             "/v1/namespaces",
             """
-            {"name":"%s","metrics":[{"name":"file","scale":2},{"name":"rest","scale":2}]}"""
+            {"name":"%s","metrics":[{"name":"file","scale":2},{"name":"rest","scale":2}]}\
+            """
                 .formatted(namespace));
     cluster.awaitNamespace(namespace);
     return namespace;

@@ -41,18 +41,18 @@ final class CompleteRankingIT {
         .post(
             "/v1/namespaces",
             """
-        {"name": "all-pages", "metrics": ["sold", "seen", "other", {"name": "high", "strategy": "max"},
-          {"name": "low", "strategy": "min"}, {"name": "latest", "strategy": "last"},
-          {"name": "hot", "strategy": "heavy_hitters"}]}
-        """);
+            {"name": "all-pages", "metrics": ["sold", "seen", "other", {"name": "high", "strategy": "max"},
+              {"name": "low", "strategy": "min"}, {"name": "latest", "strategy": "last"},
+              {"name": "hot", "strategy": "heavy_hitters"}]}
+            """);
     StringBuilder events =
         new StringBuilder(
             """
-        {"key": "a", "amounts": {"sold": 5, "high": 7, "low": 7, "latest": 7}}
-        {"key": "b", "amounts": {"seen": 2, "high": 3, "low": 3, "latest": 3}}
-        {"key": "y", "amounts": {"seen": 1}}
-        {"key": "z", "amounts": {"sold": -4}}
-        """);
+            {"key": "a", "amounts": {"sold": 5, "high": 7, "low": 7, "latest": 7}}
+            {"key": "b", "amounts": {"seen": 2, "high": 3, "low": 3, "latest": 3}}
+            {"key": "y", "amounts": {"seen": 1}}
+            {"key": "z", "amounts": {"sold": -4}}
+            """);
     for (int key = 0; key < 2_100; key++) {
       events.append("{\"key\": \"k%d\", \"metric\": \"other\"}\n".formatted(key));
     }

@@ -67,9 +67,10 @@ final class DecimalsIT {
                 .post(
                     "/v1/namespaces",
                     """
-        {"name": "decimals", "metrics": [
-          {"name": "revenue", "scale": 2, "labels": ["country"]}, "orders",
-          {"name": "credit", "scale": 2, "minimum": -0.5}]}""")
+                    {"name": "decimals", "metrics": [
+                      {"name": "revenue", "scale": 2, "labels": ["country"]}, "orders",
+                      {"name": "credit", "scale": 2, "minimum": -0.5}]}\
+                    """)
                 .status())
         .isBetween(200, 201);
     assertThat(
@@ -83,9 +84,10 @@ final class DecimalsIT {
                 .post(
                     PATH + "/events",
                     """
-        [{"metric": "revenue", "key": "mug", "delta": 8, "time": "%1$s"},
-         {"metric": "revenue", "key": "lamp", "delta": 9.99, "time": "%1$s"},
-         {"metric": "orders", "key": "lamp", "delta": 2}, {"metric": "orders", "key": "mug"}]"""
+                    [{"metric": "revenue", "key": "mug", "delta": 8, "time": "%1$s"},
+                     {"metric": "revenue", "key": "lamp", "delta": 9.99, "time": "%1$s"},
+                     {"metric": "orders", "key": "lamp", "delta": 2}, {"metric": "orders", "key": "mug"}]\
+                    """
                         .formatted(time))
                 .status())
         .isEqualTo(200);
@@ -106,22 +108,22 @@ final class DecimalsIT {
       delimiter = '|',
       textBlock =
           """
-      revenue/top-k?window=all                           | /items/0/count            | "39.98"
-      revenue/top-k?window=all                           | /items/1/count            | "8.00"
-      revenue/top-k?window=all                           | /total_count              | "47.98"
-      revenue/top-k?window=all                           | /scale                    | 2
-      revenue/top-k?window=all&by=country&k=1            | /others                   | "19.99"
-      revenue/counts/lamp?window=all                     | /count                    | "39.98"
-      revenue/ranks/mug?window=all                       | /count                    | "8.00"
-      revenue/total?window=all&where=revenue%3E8         | /total                    | "39.98"
-      revenue/total?window=all&where=revenue%3C39.98     | /total                    | "8.00"
-      revenue/top-k?window=all&score=0.5*revenue%2B1*orders | /items/0/score         | 21.99
-      revenue/top-k?window=all&score=revenue/orders      | /items/0/score            | 19.99
-      revenue/top-k?window=all&score=orders/revenue      | /items/0/score            | 0.125
-      orders/top-k?window=all&include=revenue            | /items/0/included/revenue | "39.98"
-      orders/top-k?window=all&include=revenue            | /items/0/count            | "2"
-      orders/top-k?window=all                            | /scale                    | ''
-      """)
+          revenue/top-k?window=all                           | /items/0/count            | "39.98"
+          revenue/top-k?window=all                           | /items/1/count            | "8.00"
+          revenue/top-k?window=all                           | /total_count              | "47.98"
+          revenue/top-k?window=all                           | /scale                    | 2
+          revenue/top-k?window=all&by=country&k=1            | /others                   | "19.99"
+          revenue/counts/lamp?window=all                     | /count                    | "39.98"
+          revenue/ranks/mug?window=all                       | /count                    | "8.00"
+          revenue/total?window=all&where=revenue%3E8         | /total                    | "39.98"
+          revenue/total?window=all&where=revenue%3C39.98     | /total                    | "8.00"
+          revenue/top-k?window=all&score=0.5*revenue%2B1*orders | /items/0/score         | 21.99
+          revenue/top-k?window=all&score=revenue/orders      | /items/0/score            | 19.99
+          revenue/top-k?window=all&score=orders/revenue      | /items/0/score            | 0.125
+          orders/top-k?window=all&include=revenue            | /items/0/included/revenue | "39.98"
+          orders/top-k?window=all&include=revenue            | /items/0/count            | "2"
+          orders/top-k?window=all                            | /scale                    | ''
+          """)
   void restShowsDecimals(String query, String field, String json) {
     ClusterApi.RestResponse response =
         cluster.api().get(PATH + "/metrics/" + query + "&numbers=text");
@@ -236,10 +238,10 @@ final class DecimalsIT {
       quoteCharacter = '"',
       textBlock =
           """
-      csv     | read_csv('%s/revenue/day/*.csv', all_varchar = true)
-      jsonl   | read_json('%s/revenue/day/*.jsonl', columns = {rank: 'bigint', count: 'decimal(9, 2)'})
-      parquet | read_parquet('%s/revenue/day/*.parquet')
-      """)
+          csv     | read_csv('%s/revenue/day/*.csv', all_varchar = true)
+          jsonl   | read_json('%s/revenue/day/*.jsonl', columns = {rank: 'bigint', count: 'decimal(9, 2)'})
+          parquet | read_parquet('%s/revenue/day/*.parquet')
+          """)
   void anExportHasDecimals(String format, String table) throws SQLException {
     Path directory = processes.directory().resolve(format);
     export(format, directory.toString());

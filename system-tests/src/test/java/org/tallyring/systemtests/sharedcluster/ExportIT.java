@@ -114,13 +114,12 @@ final class ExportIT {
 
     // Kills one export of each kind of destination: a directory and a database.
     begin(EnumSet.of(Format.CSV, Format.POSTGRES))
-        .forEach(
-            (format, export) -> {
-              await(format + " to begin")
-                  .pollInterval(Duration.ofMillis(10))
-                  .until(() -> hasBegun(format));
-              export.kill9();
-            });
+        .forEach((format, export) -> {
+          await(format + " to begin")
+              .pollInterval(Duration.ofMillis(10))
+              .until(() -> hasBegun(format));
+          export.kill9();
+        });
     correct(begin + 3 * HOUR);
 
     Map<Format, TallyProcess> exports = begin(EnumSet.allOf(Format.class), "--follow");
@@ -216,20 +215,18 @@ final class ExportIT {
 
   private static void count(Map<Long, Map<String, Long>> counts) {
     RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(NAMESPACE);
-    counts.forEach(
-        (hour, keys) ->
-            keys.forEach(
-                (key, delta) -> {
-                  truth
-                      .computeIfAbsent(hour, unused -> new HashMap<>())
-                      .merge(key, delta, (a, b) -> a + b == 0 ? null : Long.valueOf(a + b));
-                  request.addIncrements(
-                      Increment.newBuilder()
-                          .setMetric("clicks")
-                          .setKey(ByteString.copyFromUtf8(key))
-                          .setDelta(delta)
-                          .setEventTimeMillis((hour + 60) * 1_000));
-                }));
+    counts.forEach((hour, keys) ->
+        keys.forEach((key, delta) -> {
+          truth
+              .computeIfAbsent(hour, unused -> new HashMap<>())
+              .merge(key, delta, (a, b) -> a + b == 0 ? null : Long.valueOf(a + b));
+          request.addIncrements(
+              Increment.newBuilder()
+                  .setMetric("clicks")
+                  .setKey(ByteString.copyFromUtf8(key))
+                  .setDelta(delta)
+                  .setEventTimeMillis((hour + 60) * 1_000));
+        }));
     cluster.api().counters().record(request.build());
   }
 
@@ -263,23 +260,21 @@ final class ExportIT {
 
   private static List<Row> expected() {
     List<Row> rows = new ArrayList<>();
-    truth.forEach(
-        (hour, counts) -> {
-          long revision = revision(hour);
-          List<Map.Entry<String, Long>> ranked = new ArrayList<>(counts.entrySet());
-          // Descending count, then ascending key bytes.
-          ranked.sort(
-              Map.Entry.<String, Long>comparingByValue()
-                  .reversed()
-                  .thenComparing(
-                      entry -> ByteString.copyFromUtf8(entry.getKey()),
-                      ByteString.unsignedLexicographicalComparator()));
-          for (Map.Entry<String, Long> entry : ranked) {
-            rows.add(
-                new Row(
-                    hour, ranked.indexOf(entry) + 1L, entry.getKey(), entry.getValue(), revision));
-          }
-        });
+    truth.forEach((hour, counts) -> {
+      long revision = revision(hour);
+      List<Map.Entry<String, Long>> ranked = new ArrayList<>(counts.entrySet());
+      // Descending count, then ascending key bytes.
+      ranked.sort(
+          Map.Entry.<String, Long>comparingByValue()
+              .reversed()
+              .thenComparing(
+                  entry -> ByteString.copyFromUtf8(entry.getKey()),
+                  ByteString.unsignedLexicographicalComparator()));
+      for (Map.Entry<String, Long> entry : ranked) {
+        rows.add(
+            new Row(hour, ranked.indexOf(entry) + 1L, entry.getKey(), entry.getValue(), revision));
+      }
+    });
     return rows;
   }
 
@@ -409,10 +404,8 @@ final class ExportIT {
         .post(
             "/v1/namespaces/complete/events",
             IntStream.range(0, keys)
-                .mapToObj(
-                    key ->
-                        "{\"key\":\"k%d\",\"amounts\":{\"sold\":%d,\"seen\":1}}\n"
-                            .formatted(key, key))
+                .mapToObj(key ->
+                    "{\"key\":\"k%d\",\"amounts\":{\"sold\":%d,\"seen\":1}}\n".formatted(key, key))
                 .collect(Collectors.joining()));
     List<String> expected = new ArrayList<>(List.of("rank,key,count,seen"));
     for (int key = keys - 1; key >= 0; key--) {

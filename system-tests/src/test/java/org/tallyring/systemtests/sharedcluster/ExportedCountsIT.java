@@ -169,10 +169,8 @@ final class ExportedCountsIT {
     recordNewKeys("period");
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(export("period", march).assertSuccess().stderr())
-                    .contains("have expired"));
+        .untilAsserted(() ->
+            assertThat(export("period", march).assertSuccess().stderr()).contains("have expired"));
     Files.delete(directory("period").resolve("manifest-csv.json"));
     assertThat(export("period", march).exitCode()).isEqualTo(3);
   }
@@ -279,11 +277,10 @@ final class ExportedCountsIT {
 
     cluster.tally().succeed("key delete bolt --yes --namespace " + page);
     await()
-        .untilAsserted(
-            () -> {
-              export(page, "--metric calls --window month").assertSuccess();
-              assertThat(bill).content().contains(",acme,900,").doesNotContain("bolt");
-            });
+        .untilAsserted(() -> {
+          export(page, "--metric calls --window month").assertSuccess();
+          assertThat(bill).content().contains(",acme,900,").doesNotContain("bolt");
+        });
   }
 
   @Test
@@ -295,14 +292,13 @@ final class ExportedCountsIT {
         """);
     String value = "{`key`:`a`,`metric`:`%s`,`value`:%d,`time`:`%s`}\n";
     Map.of(60, 1_000, 35, 5, 10, 200, 1, 30, 0, 4)
-        .forEach(
-            (days, count) -> {
-              Instant time = Instant.now().minus(Duration.ofDays(days));
-              record(
-                  "wiki",
-                  event("views", "=a", count, time)
-                      + json("{`key`:`a`,`metric`:`visitors`,`user`:`ann`,`time`:`%s`}\n", time));
-            });
+        .forEach((days, count) -> {
+          Instant time = Instant.now().minus(Duration.ofDays(days));
+          record(
+              "wiki",
+              event("views", "=a", count, time)
+                  + json("{`key`:`a`,`metric`:`visitors`,`user`:`ann`,`time`:`%s`}\n", time));
+        });
     // This metric has no counts before or after its exported hours.
     record(
         "wiki",

@@ -201,11 +201,10 @@ final class FineSpansIT {
         "--discard-counts");
     AtomicLong millis = new AtomicLong(50_000);
     await()
-        .until(
-            () -> {
-              record(NAMESPACE, "pings", "a", millis.addAndGet(10_000));
-              return lastTenSeconds(millis.get()).path("bucket").textValue().equals("10s");
-            });
+        .until(() -> {
+          record(NAMESPACE, "pings", "a", millis.addAndGet(10_000));
+          return lastTenSeconds(millis.get()).path("bucket").textValue().equals("10s");
+        });
     assertThat(lastTenSeconds(millis.get()).path("items").path(0).path("count").longValue())
         .isEqualTo(1);
     RestResponse expired =
@@ -213,14 +212,13 @@ final class FineSpansIT {
     assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     // A poll above may have cached this hour without the last increment.
     await()
-        .untilAsserted(
-            () -> {
-              JsonNode before = topAround("pings", "30s", end);
-              assertThat(before.path("wider").booleanValue()).isTrue();
-              assertThat(before.path("bucket").textValue()).isEqualTo("hour");
-              assertThat(before.path("items").path(0).path("count").longValue())
-                  .isEqualTo(5 + (millis.get() - 50_000) / 10_000);
-            });
+        .untilAsserted(() -> {
+          JsonNode before = topAround("pings", "30s", end);
+          assertThat(before.path("wider").booleanValue()).isTrue();
+          assertThat(before.path("bucket").textValue()).isEqualTo("hour");
+          assertThat(before.path("items").path(0).path("count").longValue())
+              .isEqualTo(5 + (millis.get() - 50_000) / 10_000);
+        });
   }
 
   private static JsonNode lastTenSeconds(long millis) {

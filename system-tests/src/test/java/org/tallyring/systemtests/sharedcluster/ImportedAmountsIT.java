@@ -57,17 +57,17 @@ final class ImportedAmountsIT {
       delimiter = '|',
       textBlock =
           """
-      a;1.190 b;2.380,00      | m=x/1.19 --scale 6             | 1000.000000
-      a;2.000;0,15            | m=x*y                          | 300
-      a;357,624 b;39,98       | m=x                            | 357.624
-      a;1.125;2,0 b;0.5;1     | m=x*y                          | 2.2500
-      a;($1,250) b;$0.50      | m=x                            | -1250.00
-      a;1.250                 | m=x --scale 3                  | 1.250
-      a;1.250 b;0,5           | m=x --scale 3                  | 1250.000
-      a;1.250                 | m=x --decimal-mark comma       | 1250
-      a;1.5 a;2,25            | m=x                            | 3.75
-      a;1.000; b;2,5;1        | m=x-y --default y=0.5          | 999.5
-      """)
+          a;1.190 b;2.380,00      | m=x/1.19 --scale 6             | 1000.000000
+          a;2.000;0,15            | m=x*y                          | 300
+          a;357,624 b;39,98       | m=x                            | 357.624
+          a;1.125;2,0 b;0.5;1     | m=x*y                          | 2.2500
+          a;($1,250) b;$0.50      | m=x                            | -1250.00
+          a;1.250                 | m=x --scale 3                  | 1.250
+          a;1.250 b;0,5           | m=x --scale 3                  | 1250.000
+          a;1.250                 | m=x --decimal-mark comma       | 1250
+          a;1.5 a;2,25            | m=x                            | 3.75
+          a;1.000; b;2,5;1        | m=x-y --default y=0.5          | 999.5
+          """)
   void readsAColumnByTheEvidenceOfItsFile(String rows, String amount, String expected)
       throws IOException {
     write(rows);
@@ -94,15 +94,15 @@ final class ImportedAmountsIT {
       delimiter = '|',
       textBlock =
           """
-      a;1 a;1.250         | m=x             | 2 | No other amount shows the mark
-      a;1 a;1.250         | m=x --preview   | 2 | --decimal-mark
-      a;1.250             | m=x*2 --scale 4 | 2 | this can be 1250 or 1.25
-      a;1.5 a;1,5 a;1.250 | m=x             | 2 | both 1.5 in line 2 and 1,5 in line 3
-      a;3 a;1             | m=x/3           | 2 | --round half-even
-      a;5;                | m=x-y           | 3 | --default to y=0
-      a;0.25              | m=x --scale 1   | 3 | not created: m
-      a;0.25              | m=x --where k=z | 0 | not created: m
-      """)
+          a;1 a;1.250         | m=x             | 2 | No other amount shows the mark
+          a;1 a;1.250         | m=x --preview   | 2 | --decimal-mark
+          a;1.250             | m=x*2 --scale 4 | 2 | this can be 1250 or 1.25
+          a;1.5 a;1,5 a;1.250 | m=x             | 2 | both 1.5 in line 2 and 1,5 in line 3
+          a;3 a;1             | m=x/3           | 2 | --round half-even
+          a;5;                | m=x-y           | 3 | --default to y=0
+          a;0.25              | m=x --scale 1   | 3 | not created: m
+          a;0.25              | m=x --where k=z | 0 | not created: m
+          """)
   void anImportThatCountsNothingDoesNotSpoilTheNext(
       String rows, String amount, int exitCode, String message) throws IOException {
     write(rows);
@@ -138,12 +138,12 @@ final class ImportedAmountsIT {
       delimiter = '|',
       textBlock =
           """
-      a;1.250 a;0,5 | a;2.000       | 0 | 3250.500
-      a;1.250 a;0,5 | a;0.25        | 0 | 1250.750
-      a;1.250 a;0,5 | a;0.5 a;2.000 | 2 | 1250.500
-      a;1.250       | a;2.000       | 0 | 3.250
-      a;1.250       | a;0,5 a;2.000 | 2 | 1.250
-      """)
+          a;1.250 a;0,5 | a;2.000       | 0 | 3250.500
+          a;1.250 a;0,5 | a;0.25        | 0 | 1250.750
+          a;1.250 a;0,5 | a;0.5 a;2.000 | 2 | 1250.500
+          a;1.250       | a;2.000       | 0 | 3.250
+          a;1.250       | a;0,5 a;2.000 | 2 | 1.250
+          """)
   void aFileThatGrewIsReadAsAtFirstOrNotAtAll(
       String rows, String added, int exitCode, String expected) throws IOException {
     String options = SOURCE + "--amount m=x --scale 3";
@@ -176,7 +176,8 @@ final class ImportedAmountsIT {
           """
           copy (select k, id, total::%s total, items from (values
             ('a', 'o1', 30.125, [{qty: 1}, {qty: 1}, {qty: 2}]), ('a', 'o2', 5, []))
-            t(k, id, total, items)) to '%s' (format %s)"""
+            t(k, id, total, items)) to '%s' (format %s)\
+          """
               .formatted(type, file, format));
     }
     replay(
@@ -228,9 +229,8 @@ final class ImportedAmountsIT {
     long checksum =
         lines.stream()
             .limit(line)
-            .mapToLong(
-                text ->
-                    RowFingerprint.ofKey(text.getBytes(StandardCharsets.UTF_8), 0, text.length()))
+            .mapToLong(text ->
+                RowFingerprint.ofKey(text.getBytes(StandardCharsets.UTF_8), 0, text.length()))
             .sum();
     source.record(
         start.length() + "-" + hash.substring(0, 32),

@@ -147,17 +147,16 @@ final class InvalidCallsIT {
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
     assertFailure(
-        failureOf(
-            () ->
-                shard
-                    .counters()
-                    .getCounts(
-                        GetCountsRequest.newBuilder()
-                            .setNamespace("nowhere")
-                            .setMetric("clicks")
-                            .setWindow(ALL)
-                            .addKeys(ByteString.copyFromUtf8("k"))
-                            .build())),
+        failureOf(() ->
+            shard
+                .counters()
+                .getCounts(
+                    GetCountsRequest.newBuilder()
+                        .setNamespace("nowhere")
+                        .setMetric("clicks")
+                        .setWindow(ALL)
+                        .addKeys(ByteString.copyFromUtf8("k"))
+                        .build())),
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
   }
@@ -203,13 +202,11 @@ final class InvalidCallsIT {
   @Test
   void rejectsAMomentWithoutAWindow() {
     assertFailure(
-        failureOf(
-            () ->
-                cluster
-                    .api()
-                    .rankings()
-                    .getTopK(
-                        topK().setWindow(WindowSelector.newBuilder().setCurrent(true)).build())),
+        failureOf(() ->
+            cluster
+                .api()
+                .rankings()
+                .getTopK(topK().setWindow(WindowSelector.newBuilder().setCurrent(true)).build())),
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW);
   }
@@ -321,14 +318,13 @@ final class InvalidCallsIT {
     com.google.rpc.Status status = Objects.requireNonNull(StatusProto.fromThrowable(failure));
     return status.getDetailsList().stream()
         .filter(detail -> detail.is(BadRequest.class))
-        .map(
-            detail -> {
-              try {
-                return detail.unpack(BadRequest.class);
-              } catch (InvalidProtocolBufferException e) {
-                throw new AssertionError("damaged detail", e);
-              }
-            })
+        .map(detail -> {
+          try {
+            return detail.unpack(BadRequest.class);
+          } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError("damaged detail", e);
+          }
+        })
         .flatMap(request -> request.getFieldViolationsList().stream())
         .map(BadRequest.FieldViolation::getField)
         .toList();

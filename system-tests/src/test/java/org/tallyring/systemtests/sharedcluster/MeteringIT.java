@@ -57,7 +57,8 @@ final class MeteringIT {
             .post(
                 "/v1/namespaces",
                 """
-        {"name":"metering","time_zone":"Asia/Tokyo","metrics":[{"name":"calls","horizon":"1h"},{"name":"cost","scale":2}]}""");
+                {"name":"metering","time_zone":"Asia/Tokyo","metrics":[{"name":"calls","horizon":"1h"},{"name":"cost","scale":2}]}\
+                """);
     assertThat(created.status()).as("%s", created.body()).isEqualTo(200);
   }
 
@@ -110,15 +111,15 @@ final class MeteringIT {
       delimiter = '|',
       textBlock =
           """
-      "start":"2020-01-17","end":"2020-02-17"           | end: 2020-02-17
-      "start":"2999-01-17","end":"2999-02-17"           | start: 2999-01-17
-      "start":"2020-01-17"                              | end: none
-      "start":"2020-01-17T00:00:00Z","end":"2020-02-17" | a date without a time
-      "start":"2020-01-17","end":"2999-02-17"           | 1 to 366 days
-      "start":"2020-01-17","per":"day"                  | cannot be used with per
-      "last":"48h"                                      | last: 2d
-      "per":"day","time":"2024-05-01T00:00:00Z"         | time: set
-      """)
+          "start":"2020-01-17","end":"2020-02-17"           | end: 2020-02-17
+          "start":"2999-01-17","end":"2999-02-17"           | start: 2999-01-17
+          "start":"2020-01-17"                              | end: none
+          "start":"2020-01-17T00:00:00Z","end":"2020-02-17" | a date without a time
+          "start":"2020-01-17","end":"2999-02-17"           | 1 to 366 days
+          "start":"2020-01-17","per":"day"                  | cannot be used with per
+          "last":"48h"                                      | last: 2d
+          "per":"day","time":"2024-05-01T00:00:00Z"         | time: set
+          """)
   void anInvalidLimitIsRejectedAlsoWithADeltaOfZero(String limit, String message) {
     for (int delta : List.of(0, 1)) {
       JsonNode error = send("invalid", "\"maximum\":5,\"delta\":" + delta + "," + limit);
@@ -212,13 +213,13 @@ final class MeteringIT {
       delimiter = '|',
       textBlock =
           """
-      METRIC_NOT_FOUND    | metering/events              | {"key":"a","metric":"clals"}
-      METRIC_NOT_FOUND    | metering/events?partial=true | [{"key":"a","metric":"clals"},{"key":"a","metric":"cost"}]
-      BAD_DELTA           | metering/events              | {"key":"a","metric":"calls","delta":0.5}
-      BAD_DELTA           | metering/events              | {"key":"a","metric":"calls","delta":"many"}
-      NAMESPACE_NOT_FOUND | meetring/events              | {"key":"a","metric":"calls"}
-      BAD_PARAMETER       | metering/events              | {"key":
-      """)
+          METRIC_NOT_FOUND    | metering/events              | {"key":"a","metric":"clals"}
+          METRIC_NOT_FOUND    | metering/events?partial=true | [{"key":"a","metric":"clals"},{"key":"a","metric":"cost"}]
+          BAD_DELTA           | metering/events              | {"key":"a","metric":"calls","delta":0.5}
+          BAD_DELTA           | metering/events              | {"key":"a","metric":"calls","delta":"many"}
+          NAMESPACE_NOT_FOUND | meetring/events              | {"key":"a","metric":"calls"}
+          BAD_PARAMETER       | metering/events              | {"key":
+          """)
   void aRejectionIsMeteredOnce(String reason, String route, String body)
       throws IOException, InterruptedException {
     double before = rejections(reason);
@@ -232,10 +233,9 @@ final class MeteringIT {
     return exchange(request("/metrics"))
         .body()
         .lines()
-        .filter(
-            line ->
-                line.startsWith("tallyring_refused_increments_total")
-                    && line.contains('"' + reason + '"'))
+        .filter(line ->
+            line.startsWith("tallyring_refused_increments_total")
+                && line.contains('"' + reason + '"'))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
         .sum();
   }

@@ -203,18 +203,18 @@ final class MovingInIT {
         Files.writeString(
             directory.resolve("jobs.sh"),
             """
-        set -e
-        "$(dirname "$(command -v rq)")/python3" - <<'END'
-        import os, freezegun, redis, rq, jobs
-        queue = rq.Queue(connection=redis.from_url(os.environ["REDIS_URL"]))
-        for job in [jobs.few] * 10 + [jobs.many]:
-            queue.enqueue(job)
-        with freezegun.freeze_time("2020-01-01"):
+            set -e
+            "$(dirname "$(command -v rq)")/python3" - <<'END'
+            import os, freezegun, redis, rq, jobs
+            queue = rq.Queue(connection=redis.from_url(os.environ["REDIS_URL"]))
+            for job in [jobs.few] * 10 + [jobs.many]:
+                queue.enqueue(job)
+            with freezegun.freeze_time("2020-01-01"):
+                assert jobs.client.record_async("clicks", "frozen").result(60) == "applied"
             assert jobs.client.record_async("clicks", "frozen").result(60) == "applied"
-        assert jobs.client.record_async("clicks", "frozen").result(60) == "applied"
-        END
-        rq worker --burst --url "$REDIS_URL"
-        """);
+            END
+            rq worker --burst --url "$REDIS_URL"
+            """);
 
     TallyProcess worker =
         processes.startScript(

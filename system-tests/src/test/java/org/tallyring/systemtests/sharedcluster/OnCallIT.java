@@ -92,10 +92,9 @@ final class OnCallIT {
     Instant onset = Instant.now().truncatedTo(ChronoUnit.HOURS).minus(30, ChronoUnit.HOURS);
     String events =
         IntStream.rangeClosed(-21 * 24, 30)
-            .mapToObj(
-                hour ->
-                    "{\"metric\":\"views\",\"key\":\"/a\",\"delta\":%d,\"time\":\"%s\"}"
-                        .formatted(hour < 0 ? 100 : 400, onset.plus(hour, ChronoUnit.HOURS)))
+            .mapToObj(hour ->
+                "{\"metric\":\"views\",\"key\":\"/a\",\"delta\":%d,\"time\":\"%s\"}"
+                    .formatted(hour < 0 ? 100 : 400, onset.plus(hour, ChronoUnit.HOURS)))
             .collect(Collectors.joining("\n"));
     assertThat(cluster.api().post("/v1/namespaces/on-call/events", events).status()).isEqualTo(200);
 

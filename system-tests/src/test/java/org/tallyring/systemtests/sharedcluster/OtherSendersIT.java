@@ -146,7 +146,8 @@ final class OtherSendersIT {
   void aRetryWithoutPartialReportsWhatCountedDespiteAMalformedEvent() {
     String request =
         """
-        [{"key":"a","metric":"clicks"},{"key":"b","metric":"clicks","delta":"abc"}]""";
+        [{"key":"a","metric":"clicks"},{"key":"b","metric":"clicks","delta":"abc"}]\
+        """;
     UUID id = UUID.randomUUID();
     cluster.tally().succeed("namespace create senders-retry --metrics clicks");
     cluster.awaitNamespace("senders-retry");
@@ -172,7 +173,8 @@ final class OtherSendersIT {
     String batch =
         """
         {'writeKey':'senders','sentAt':'%s','batch':[{'type':'track','event':'Units',
-         'messageId':'m','timestamp':'%s','properties':{'product_id':'%s'}}]}""";
+         'messageId':'m','timestamp':'%s','properties':{'product_id':'%s'}}]}\
+        """;
     Duration error = Duration.ofHours(hours);
     Instant tapped = Instant.now().plus(error).minusSeconds(600);
 

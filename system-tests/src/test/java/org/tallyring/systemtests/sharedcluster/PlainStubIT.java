@@ -58,11 +58,10 @@ final class PlainStubIT {
           GetTopKRequest.newBuilder().setNamespace(shop.name()).setMetric("clicks").build();
       assertThat(cluster.api().counters().getCounts(counts).getCounts(0).getCount()).isEqualTo(4);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(cluster.api().rankings().getTopK(top).getItemsList())
-                      .extracting(item -> item.getCount())
-                      .containsExactly(4L));
+          .untilAsserted(() ->
+              assertThat(cluster.api().rankings().getTopK(top).getItemsList())
+                  .extracting(item -> item.getCount())
+                  .containsExactly(4L));
     }
   }
 }

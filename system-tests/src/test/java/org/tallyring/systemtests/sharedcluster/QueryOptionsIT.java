@@ -69,7 +69,8 @@ final class QueryOptionsIT {
         {"name":"options","metrics":[
           {"name":"m","labels":["country","device"]},{"name":"n","labels":["country"]},"tied",
           {"name":"flooded","labels":["country"]},{"name":"users","strategy":"distinct"},
-          {"name":"hitters","strategy":"heavy_hitters"},{"name":"money","scale":2}]}""");
+          {"name":"hitters","strategy":"heavy_hitters"},{"name":"money","scale":2}]}\
+        """);
     List<String> events =
         new ArrayList<>(
             List.of(
@@ -128,7 +129,8 @@ final class QueryOptionsIT {
     post(
         "",
         """
-        {"name":"unranked","metrics":["sales","views",{"name":"hitters","strategy":"heavy_hitters"}]}""");
+        {"name":"unranked","metrics":["sales","views",{"name":"hitters","strategy":"heavy_hitters"}]}\
+        """);
     post(
         "/unranked/events",
         String.join(
@@ -177,13 +179,11 @@ final class QueryOptionsIT {
 
     // The first query may scan, and only later ones could use the collected rankings.
     await()
-        .untilAsserted(
-            () -> {
-              JsonNode hour = get(top + "window=hour&at=current");
-              assertThat(Instant.parse(hour.path("as_of").asText())).isAfter(first.plusSeconds(1));
-              assertThat(items(hour))
-                  .isEqualTo(items(get(top + "window=hour&at=current&prefix=a")));
-            });
+        .untilAsserted(() -> {
+          JsonNode hour = get(top + "window=hour&at=current");
+          assertThat(Instant.parse(hour.path("as_of").asText())).isAfter(first.plusSeconds(1));
+          assertThat(items(hour)).isEqualTo(items(get(top + "window=hour&at=current&prefix=a")));
+        });
   }
 
   @Test
@@ -266,7 +266,8 @@ final class QueryOptionsIT {
         """
         {"name":"zeros","metrics":["fixed",{"name":"morris","strategy":"morris"},
           {"name":"sliding","strategy":"sliding_window","horizon":"1h"},{"name":"users","strategy":"distinct"},
-          {"name":"hitters","strategy":"heavy_hitters"}]}""");
+          {"name":"hitters","strategy":"heavy_hitters"}]}\
+        """);
     // A deleted key leaves a tombstone while its event id is known.
     post(
         "/zeros/events",
@@ -278,7 +279,8 @@ final class QueryOptionsIT {
         {"metric":"fixed","key":"top"}
         {"metric":"morris","key":"top"}
         {"metric":"sliding","key":"top"}
-        {"metric":"users","key":"top","user":"ann"}""");
+        {"metric":"users","key":"top","user":"ann"}\
+        """);
     try (TallyringClient client = TallyringClient.builder().servers(cluster.address()).build()) {
       client.namespaces().deleteKeys("zeros", "deleted");
     }
@@ -683,13 +685,13 @@ final class QueryOptionsIT {
       delimiter = '|',
       textBlock =
           """
-    step=30m&start=2024-10-27T00:00Z&end=2024-10-27T02:00Z | 2024-10-27T02:00:00+02:00 | 3 3 3 3
-    step=90m&start=2024-10-27T00:10&end=2024-10-27T04:00   | 2024-10-27T00:10:00+02:00 | 8 15 6
-    step=6h&start=2024-10-26T20:00&end=2024-10-27T07:00    | 2024-10-26T20:00:00+02:00 | 24 42 6
-    step=6h&last=12h&end=2024-10-27T07:00                  | 2024-10-26T20:00:00+02:00 | 24 42 6
-    step=2d&start=2024-10-25&end=2024-10-28                | 2024-10-25T00:00:00+02:00 | 144 294
-    step=7d&start=2024-10-26&end=2024-10-27                | 2024-10-26T00:00:00+02:00 | 144
-    """)
+          step=30m&start=2024-10-27T00:00Z&end=2024-10-27T02:00Z | 2024-10-27T02:00:00+02:00 | 3 3 3 3
+          step=90m&start=2024-10-27T00:10&end=2024-10-27T04:00   | 2024-10-27T00:10:00+02:00 | 8 15 6
+          step=6h&start=2024-10-26T20:00&end=2024-10-27T07:00    | 2024-10-26T20:00:00+02:00 | 24 42 6
+          step=6h&last=12h&end=2024-10-27T07:00                  | 2024-10-26T20:00:00+02:00 | 24 42 6
+          step=2d&start=2024-10-25&end=2024-10-28                | 2024-10-25T00:00:00+02:00 | 144 294
+          step=7d&start=2024-10-26&end=2024-10-27                | 2024-10-26T00:00:00+02:00 | 144
+          """)
   void stepsOfALengthFollowTheLocalClock(String query, String start, String counts) {
     JsonNode series = get(clock() + query);
     assertThat(series.path("start").asText()).isEqualTo(start);
@@ -742,10 +744,9 @@ final class QueryOptionsIT {
     post(
         "/steady/events",
         IntStream.range(0, 42 * 24)
-            .mapToObj(
-                i ->
-                    "{\"metric\":\"clicks\",\"key\":\"a\",\"delta\":100,\"time\":%d}"
-                        .formatted(start + i * 3_600_000L))
+            .mapToObj(i ->
+                "{\"metric\":\"clicks\",\"key\":\"a\",\"delta\":100,\"time\":%d}"
+                    .formatted(start + i * 3_600_000L))
             .collect(Collectors.joining("\n")));
     String time = "?step=day&start=2024-09-29T23:00&end=2024-10-08T01:00";
 
@@ -771,10 +772,9 @@ final class QueryOptionsIT {
     post(
         "/clock/events",
         IntStream.range(0, 10 * 144)
-            .mapToObj(
-                i ->
-                    "{\"metric\":\"clicks\",\"key\":\"a\",\"event_id\":\"%d\",\"time\":%d}"
-                        .formatted(i, start + i * 600_000L))
+            .mapToObj(i ->
+                "{\"metric\":\"clicks\",\"key\":\"a\",\"event_id\":\"%d\",\"time\":%d}"
+                    .formatted(i, start + i * 600_000L))
             .collect(Collectors.joining("\n")));
     return "clock/metrics/clicks/series?";
   }

@@ -154,10 +154,9 @@ final class RepeatedImportsIT {
 
   private void assertTotal(long expected) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(shop.get("metrics/clicks/total?window=all").path("total").asLong(-1))
-                    .isEqualTo(expected));
+        .untilAsserted(() ->
+            assertThat(shop.get("metrics/clicks/total?window=all").path("total").asLong(-1))
+                .isEqualTo(expected));
   }
 
   private String log(String... pages) throws IOException {

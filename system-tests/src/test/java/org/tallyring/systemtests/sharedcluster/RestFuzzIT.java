@@ -93,7 +93,8 @@ final class RestFuzzIT {
     String definition =
         """
         {"name":"fuzz","time_zone":"Europe/Berlin","metrics":[{"name":"best","strategy":"max"},
-         {"name":"sales","scale":2,"round":"half-up","horizon":"1m","labels":["country"]}]}""";
+         {"name":"sales","scale":2,"round":"half-up","horizon":"1m","labels":["country"]}]}\
+        """;
     assertThat(cluster.api().post("/v1/namespaces", definition).status()).isEqualTo(200);
   }
 
@@ -102,7 +103,8 @@ final class RestFuzzIT {
   void aTimeOutOfRangeRejectsOnlyItsEvent(String year) {
     String events =
         """
-        [{"key":"ok","metric":"sales"},{"key":"ok","metric":"sales","time":"%s-01-01T00:00:00Z"}]"""
+        [{"key":"ok","metric":"sales"},{"key":"ok","metric":"sales","time":"%s-01-01T00:00:00Z"}]\
+        """
             .formatted(year);
 
     RestResponse response = cluster.api().post(PATH + "/events?partial=true", events);

@@ -37,13 +37,15 @@ final class RestRetriesIT {
       api.post(
           "/v1/namespaces",
           """
-          {"name":"%s","metrics":["sales",{"name":"tips","scale":2}]}"""
+          {"name":"%s","metrics":["sales",{"name":"tips","scale":2}]}\
+          """
               .formatted(name));
       cluster.awaitNamespace(name);
       String path = "/v1/namespaces/" + name + "/events?returning=count&partial=" + partial;
       String events =
           """
-          [{"key":"k",%s},{"key":"k","metric":"sales",%s}]"""
+          [{"key":"k",%s},{"key":"k","metric":"sales",%s}]\
+          """
               .formatted(tip, sale);
       UUID id = new UUID(86, 2);
       var first = api.post(path, events, id).body();

@@ -121,19 +121,17 @@ final class RetryPolicyIT {
       Tenant shop = new Tenant(cluster).create("'metrics':['clicks'],'max_keys':1");
       AtomicInteger calls = new AtomicInteger();
       await()
-          .untilAsserted(
-              () -> {
-                String id = "request-%08d".formatted(calls.incrementAndGet());
-                RecordRequest request =
-                    RecordRequest.newBuilder()
-                        .setNamespace(shop.name())
-                        .setRequestId(ByteString.copyFromUtf8(id))
-                        .addIncrements(click(id, ""))
-                        .build();
-                assertThatThrownBy(
-                        () -> CounterServiceGrpc.newBlockingStub(channel).record(request))
-                    .hasMessageStartingWith("RESOURCE_EXHAUSTED");
-              });
+          .untilAsserted(() -> {
+            String id = "request-%08d".formatted(calls.incrementAndGet());
+            RecordRequest request =
+                RecordRequest.newBuilder()
+                    .setNamespace(shop.name())
+                    .setRequestId(ByteString.copyFromUtf8(id))
+                    .addIncrements(click(id, ""))
+                    .build();
+            assertThatThrownBy(() -> CounterServiceGrpc.newBlockingStub(channel).record(request))
+                .hasMessageStartingWith("RESOURCE_EXHAUSTED");
+          });
 
       assertThat(channel.retries()).isZero();
     }

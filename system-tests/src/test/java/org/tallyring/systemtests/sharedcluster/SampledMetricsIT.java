@@ -139,26 +139,25 @@ final class SampledMetricsIT {
     // Events of one key are in order, so an earlier alert of it would arrive first.
     shop.record("{'key':'sampled','metric':'m','delta':50000,'time':'" + hour + "'}");
     try (Context.CancellableContext watch = Context.current().withCancellation()) {
-      watch.run(
-          () ->
-              assertThat(
-                      Streams.stream(
-                              cluster
-                                  .api()
-                                  .admin()
-                                  .watchEvents(
-                                      WatchEventsRequest.newBuilder()
-                                          .setNamespace(shop.name())
-                                          .addKinds(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED)
-                                          .setKept(100)
-                                          .build()))
-                          .flatMap(response -> response.getEventsList().stream())
-                          .filter(alert -> alert.getKey().toStringUtf8().equals("sampled"))
-                          .findFirst()
-                          .orElseThrow()
-                          .getThresholdExceeded()
-                          .getCount())
-                  .isEqualTo(50_600));
+      watch.run(() ->
+          assertThat(
+                  Streams.stream(
+                          cluster
+                              .api()
+                              .admin()
+                              .watchEvents(
+                                  WatchEventsRequest.newBuilder()
+                                      .setNamespace(shop.name())
+                                      .addKinds(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED)
+                                      .setKept(100)
+                                      .build()))
+                      .flatMap(response -> response.getEventsList().stream())
+                      .filter(alert -> alert.getKey().toStringUtf8().equals("sampled"))
+                      .findFirst()
+                      .orElseThrow()
+                      .getThresholdExceeded()
+                      .getCount())
+              .isEqualTo(50_600));
     }
   }
 
@@ -185,22 +184,20 @@ final class SampledMetricsIT {
     List<JsonNode> items =
         IntStream.range(0, 4)
             .boxed()
-            .flatMap(
-                part ->
-                    Streams.stream(
-                        shop.get("metrics/m/top-k?k=1000&prefix=" + part + "/").get("items")))
+            .flatMap(part ->
+                Streams.stream(
+                    shop.get("metrics/m/top-k?k=1000&prefix=" + part + "/").get("items")))
             .toList();
 
     long covered =
         items.stream()
-            .filter(
-                item ->
-                    Math.abs(
-                            item.get("count").asInt()
-                                - counts.get(
-                                    Integer.parseInt(item.get("id").asText().substring(2))
-                                        % counts.size()))
-                        <= 1.96 * item.get("sampling_error").asDouble())
+            .filter(item ->
+                Math.abs(
+                        item.get("count").asInt()
+                            - counts.get(
+                                Integer.parseInt(item.get("id").asText().substring(2))
+                                    % counts.size()))
+                    <= 1.96 * item.get("sampling_error").asDouble())
             .count();
     Figures.print("%d of %d intervals cover the true count", covered, items.size());
     assertThat(covered / 4_000.0).isBetween(0.93, 0.97);

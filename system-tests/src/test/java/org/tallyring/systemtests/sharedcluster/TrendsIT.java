@@ -83,12 +83,11 @@ final class TrendsIT {
                 "{\"name\":\"%s\",\"metrics\":[\"m\"],\"time_zone\":\"%s\",\"retention\":\"hour=400d\"}"
                     .formatted(namespace, zone)));
     Lists.partition(events, 1_000)
-        .forEach(
-            part ->
-                ok(
-                    cluster
-                        .api()
-                        .post("/v1/namespaces/" + namespace + "/events", String.join("\n", part))));
+        .forEach(part ->
+            ok(
+                cluster
+                    .api()
+                    .post("/v1/namespaces/" + namespace + "/events", String.join("\n", part))));
   }
 
   private static JsonNode ok(RestResponse response) {
@@ -125,11 +124,10 @@ final class TrendsIT {
             get("series?window=all&expected=true")
                 .get("points")
                 .valueStream()
-                .filter(
-                    point ->
-                        !point.get("expected").isNull()
-                            && (point.get("count").asLong() < point.get("low").asLong()
-                                || point.get("count").asLong() > point.get("high").asLong()))
+                .filter(point ->
+                    !point.get("expected").isNull()
+                        && (point.get("count").asLong() < point.get("low").asLong()
+                            || point.get("count").asLong() > point.get("high").asLong()))
                 .map(point -> point.get("start").asText()))
         .isEqualTo(starts);
     List<Long> outside =

@@ -37,17 +37,16 @@ final class UsageIT {
           .hasSameElementsAs(rest.findValuesAsText("kind"));
       assertThat(printed.fieldNames()).toIterable().hasSameElementsAs(rest::fieldNames);
       await()
-          .until(
-              () -> {
-                cluster.api().get("/v1/namespaces/usage/metrics/clicks/ranks/a?last=24h");
-                return cluster
-                        .api()
-                        .get("/v1/usage?namespace=usage")
-                        .body()
-                        .at("/namespaces/0/query_millis")
-                        .asLong()
-                    > 0;
-              });
+          .until(() -> {
+            cluster.api().get("/v1/namespaces/usage/metrics/clicks/ranks/a?last=24h");
+            return cluster
+                    .api()
+                    .get("/v1/usage?namespace=usage")
+                    .body()
+                    .at("/namespaces/0/query_millis")
+                    .asLong()
+                > 0;
+          });
       assertThat(cluster.tally().run("usage").stdout())
           .containsPattern("BOOKIE +FREE +TOTAL\\s+\\S+ +[0-9.]+ .iB")
           .contains("last backup: ");

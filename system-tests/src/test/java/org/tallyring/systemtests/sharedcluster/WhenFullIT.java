@@ -80,10 +80,9 @@ final class WhenFullIT {
       assertThat(top.get("items"))
           .as(time)
           .hasSize(100)
-          .allSatisfy(
-              item ->
-                  assertThat(others.remove(item.get("id").asText()))
-                      .isCloseTo(item.get("count").asLong(), Offset.offset(error)));
+          .allSatisfy(item ->
+              assertThat(others.remove(item.get("id").asText()))
+                  .isCloseTo(item.get("count").asLong(), Offset.offset(error)));
       assertThat(Collections.max(others.values()))
           .isLessThanOrEqualTo(top.at("/items/99/count").asLong() + error);
     }
@@ -101,10 +100,9 @@ final class WhenFullIT {
     Instant now = Instant.now();
     shop.record(
         IntStream.range(0, 100)
-            .mapToObj(
-                key ->
-                    "{'key':'k%d','metric':'m','time':'%s'}"
-                        .formatted(key, now.minus(Duration.ofHours(1 + key / 5))))
+            .mapToObj(key ->
+                "{'key':'k%d','metric':'m','time':'%s'}"
+                    .formatted(key, now.minus(Duration.ofHours(1 + key / 5))))
             .collect(Collectors.joining()));
 
     assertThat(shop.get("metrics/m/top-k?last=22h").get("exact").asBoolean()).isFalse();

@@ -40,11 +40,10 @@ final class AlertsPageIT {
     AtomicInteger keys = new AtomicInteger();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              site.record("ui-alerts", "clicks", "key " + keys.incrementAndGet(), 50);
-              return tab.find("#webhook-rows").textContent().contains("404");
-            });
+        .until(() -> {
+          site.record("ui-alerts", "clicks", "key " + keys.incrementAndGet(), 50);
+          return tab.find("#webhook-rows").textContent().contains("404");
+        });
     assertThat(tab.find("#firings")).containsText("busy · 50 clicks");
 
     tab.field("Test pager").press("Enter");
@@ -106,11 +105,10 @@ final class AlertsPageIT {
     AtomicInteger keys = new AtomicInteger();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              site.record("ui-incidents", "clicks", "<b>" + keys.incrementAndGet(), 60);
-              return tab.find("#incident-rows").textContent().contains("60 clicks");
-            });
+        .until(() -> {
+          site.record("ui-incidents", "clicks", "<b>" + keys.incrementAndGet(), 60);
+          return tab.find("#incident-rows").textContent().contains("60 clicks");
+        });
     assertThat(tab.find("#incident-rows")).containsText("<b>");
   }
 }

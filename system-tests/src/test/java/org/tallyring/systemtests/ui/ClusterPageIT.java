@@ -59,12 +59,11 @@ final class ClusterPageIT {
         .hasText(Pattern.compile("^standalone.*it is the only process.*% of .*iB.*% of .*iB"));
     await()
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              site.record("ui-rate", "clicks", "lamp", 1);
-              assertThat(tab.find("#rate, #latency").allTextContents().toString())
-                  .containsPattern("[1-9].* increments/s, .* ms");
-            });
+        .untilAsserted(() -> {
+          site.record("ui-rate", "clicks", "lamp", 1);
+          assertThat(tab.find("#rate, #latency").allTextContents().toString())
+              .containsPattern("[1-9].* increments/s, .* ms");
+        });
   }
 
   @Test

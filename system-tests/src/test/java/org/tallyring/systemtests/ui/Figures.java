@@ -102,10 +102,9 @@ record Figures(List<Event> events) {
     Figures entered = ofMetric(first);
     Figures followed =
         ofMetric(second)
-            .where(
-                later ->
-                    entered.ofKey(later.key()).events().stream()
-                        .anyMatch(event -> event.time().isBefore(later.time())));
+            .where(later ->
+                entered.ofKey(later.key()).events().stream()
+                    .anyMatch(event -> event.time().isBefore(later.time())));
     return List.of(text("", entered.keys().size()), text("", followed.keys().size()));
   }
 

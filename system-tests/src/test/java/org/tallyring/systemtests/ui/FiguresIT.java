@@ -106,14 +106,13 @@ final class FiguresIT {
     site.record(
         namespace,
         figures.events().stream()
-            .map(
-                event ->
-                    Map.<String, Object>of(
-                        "time", event.time().atZone(ZONE).toInstant().toString(),
-                        "metric", event.metric(),
-                        "key", event.key(),
-                        "delta", Figures.decimal(event.metric(), event.amount()),
-                        "labels", Map.of("country", event.country())))
+            .map(event ->
+                Map.<String, Object>of(
+                    "time", event.time().atZone(ZONE).toInstant().toString(),
+                    "metric", event.metric(),
+                    "key", event.key(),
+                    "delta", Figures.decimal(event.metric(), event.amount()),
+                    "labels", Map.of("country", event.country())))
             .toList());
     METRICS.forEach(metric -> site.api().awaitFreshRankings(namespace, metric));
   }

@@ -87,14 +87,14 @@ final class LeaderboardPageIT {
             tab.find("#chart canvas")
                 .evaluate(
                     """
-        (canvas) => {
-          const { width, height } = canvas;
-          const isBlue = (left, top, right, bottom) => canvas.getContext('2d')
-            .getImageData(left * width, top * height, (right - left) * width, (bottom - top) * height)
-            .data.some((red, at, data) => at % 4 === 0 && data[at + 2] - red > 100);
-          return { area: isBlue(0.1, 0.84, 0.15, 0.86), single: isBlue(0.5, 0, 0.8, 0.86) };
-        }
-        """))
+                    (canvas) => {
+                      const { width, height } = canvas;
+                      const isBlue = (left, top, right, bottom) => canvas.getContext('2d')
+                        .getImageData(left * width, top * height, (right - left) * width, (bottom - top) * height)
+                        .data.some((red, at, data) => at % 4 === 0 && data[at + 2] - red > 100);
+                      return { area: isBlue(0.1, 0.84, 0.15, 0.86), single: isBlue(0.5, 0, 0.8, 0.86) };
+                    }
+                    """))
         .isEqualTo(Map.of("area", false, "single", true));
   }
 }

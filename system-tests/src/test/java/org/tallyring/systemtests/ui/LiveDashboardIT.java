@@ -100,20 +100,19 @@ final class LiveDashboardIT {
     Waits.awaitStableHour(ZoneOffset.UTC, Waits.TIMEOUT);
     site.define("{\"name\": \"ui-cutoff\", \"metrics\": [\"clicks\"]}");
     Map.of(0, 14, 2, 166, 9, 187)
-        .forEach(
-            (days, delta) ->
-                site.record(
-                    "ui-cutoff",
-                    List.of(
-                        Map.of(
-                            "metric",
-                            "clicks",
-                            "key",
-                            "lamp",
-                            "delta",
-                            delta,
-                            "time",
-                            Instant.now().minus(Duration.ofDays(days)).toString()))));
+        .forEach((days, delta) ->
+            site.record(
+                "ui-cutoff",
+                List.of(
+                    Map.of(
+                        "metric",
+                        "clicks",
+                        "key",
+                        "lamp",
+                        "delta",
+                        delta,
+                        "time",
+                        Instant.now().minus(Duration.ofDays(days)).toString()))));
     site.api().awaitFreshRankings("ui-cutoff", "clicks");
 
     tab.open(site.url("/?namespace=ui-cutoff&days=7"));
@@ -199,9 +198,9 @@ final class LiveDashboardIT {
   void aLeaderboardShowsValuesAndItsKeyPageIsExact() {
     site.define(
         """
-      {"name": "ui-race", "metrics": [
-        {"name": "lap", "strategy": "min", "labels": ["track"]}, {"name": "fans", "strategy": "distinct"}]}
-      """);
+        {"name": "ui-race", "metrics": [
+          {"name": "lap", "strategy": "min", "labels": ["track"]}, {"name": "fans", "strategy": "distinct"}]}
+        """);
     site.record(
         "ui-race",
         List.of(

@@ -124,12 +124,14 @@ final class PageStateIT {
             "busy",
             """
             {"window": "day", "limit": 9007199254740993, "rearm_below": 40, "recovery": true,
-             "key": " lamp", "where": "device!=phone", "max_age": "2h"}""",
+             "key": " lamp", "where": "device!=phone", "max_age": "2h"}\
+            """,
             "quiet",
             "{\"last\": \"10m\", \"below\": 3, \"total\": true, \"recovery\": false}",
             "spike",
             """
-            {"window": "hour", "above_usual": 3.5, "limit": 20, "rearm_below": 5, "weeks": 3}""",
+            {"window": "hour", "above_usual": 3.5, "limit": 20, "rearm_below": 5, "weeks": 3}\
+            """,
             "half",
             "{\"window\": \"day\", \"below_percent\": 50}");
     rules.forEach((name, rule) -> put("ui-edit/thresholds/" + name, rule));

@@ -115,17 +115,18 @@ final class RolesIT {
         tab.page()
             .evaluate(
                 """
-      async ([server, token]) => {
-        const track = { writeKey: `default:${token}`, event: "clicks", properties: { product_id: "beacon" } };
-        navigator.sendBeacon(`${server}/v1/track`, new Blob([JSON.stringify(track)], { type: "application/json" }));
-        const post = async (key, options) => (await fetch(`${server}/v1/namespaces/default/events`,
-          { method: "POST", body: JSON.stringify({ key, metric: "clicks" }), ...options })).status;
-        const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-        return [
-          await post("traced", { headers: { authorization: `Bearer ${token}`, traceparent } }),
-          await post("anonymous", { credentials: "include" }),
-        ];
-      }""",
+                async ([server, token]) => {
+                  const track = { writeKey: `default:${token}`, event: "clicks", properties: { product_id: "beacon" } };
+                  navigator.sendBeacon(`${server}/v1/track`, new Blob([JSON.stringify(track)], { type: "application/json" }));
+                  const post = async (key, options) => (await fetch(`${server}/v1/namespaces/default/events`,
+                    { method: "POST", body: JSON.stringify({ key, metric: "clicks" }), ...options })).status;
+                  const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+                  return [
+                    await post("traced", { headers: { authorization: `Bearer ${token}`, traceparent } }),
+                    await post("anonymous", { credentials: "include" }),
+                  ];
+                }\
+                """,
                 List.of(origin, site));
 
     Assertions.assertThat(statuses).isEqualTo(List.of(200, 401));

@@ -134,12 +134,11 @@ final class SegmentSdksIT {
       throws IOException {
     Page page = tab.page();
     List<String> responses = new ArrayList<>();
-    page.onResponse(
-        response -> {
-          if (response.request().method().equals("POST")) {
-            responses.add(response.status() + " " + response.url());
-          }
-        });
+    page.onResponse(response -> {
+      if (response.request().method().equals("POST")) {
+        responses.add(response.status() + " " + response.url());
+      }
+    });
     Instant now = Instant.now().plus(Duration.ofHours(hours));
     page.clock().setSystemTime(now.toEpochMilli());
     page.addInitScript(Files.readString(processes.directory().resolve("analytics.js")));
@@ -164,7 +163,8 @@ final class SegmentSdksIT {
           await analytics.group("acme");
           await analytics.alias("lovelace");
           await analytics.track("Clicks", { product_id: strategy });
-        }""",
+        }\
+        """,
         List.of(address, strategy));
 
     List<String> expected =

@@ -50,18 +50,16 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
             .setTimezoneId("Pacific/Honolulu");
     page = Chromium.shared().newContext(options).newPage();
     page.onPageError(problems::add);
-    page.onConsoleMessage(
-        message -> {
-          if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {
-            problems.add(message.text());
-          }
-        });
-    page.onRequest(
-        request -> {
-          if (!request.url().matches("https?://127\\.0\\.0\\.1:.*")) {
-            problems.add("external request: " + request.url());
-          }
-        });
+    page.onConsoleMessage(message -> {
+      if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {
+        problems.add(message.text());
+      }
+    });
+    page.onRequest(request -> {
+      if (!request.url().matches("https?://127\\.0\\.0\\.1:.*")) {
+        problems.add("external request: " + request.url());
+      }
+    });
   }
 
   @Override

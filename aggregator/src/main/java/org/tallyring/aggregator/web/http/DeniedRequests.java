@@ -26,14 +26,13 @@ public final class DeniedRequests implements DecoratingHttpServiceFunction {
         context
             .log()
             .whenAvailable(RequestLogProperty.RESPONSE_HEADERS)
-            .thenAccept(
-                response -> {
-                  if (response.responseStatus().equals(HttpStatus.UNAUTHORIZED)) {
-                    add(context, "", Status.UNAUTHENTICATED);
-                  } else if (response.responseStatus().equals(HttpStatus.FORBIDDEN)) {
-                    add(context, caller(context), Status.PERMISSION_DENIED);
-                  }
-                });
+            .thenAccept(response -> {
+              if (response.responseStatus().equals(HttpStatus.UNAUTHORIZED)) {
+                add(context, "", Status.UNAUTHENTICATED);
+              } else if (response.responseStatus().equals(HttpStatus.FORBIDDEN)) {
+                add(context, caller(context), Status.PERMISSION_DENIED);
+              }
+            });
     return next.serve(context, request);
   }
 

@@ -112,12 +112,11 @@ public final class EarlyRejections extends ChannelDuplexHandler {
             Unpooled.wrappedBuffer(rendered.content().array()));
     rendered
         .headers()
-        .forEach(
-            (name, value) -> {
-              if (name.charAt(0) != ':') {
-                response.headers().add(name, value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.charAt(0) != ':') {
+            response.headers().add(name, value);
+          }
+        });
     return response;
   }
 

@@ -71,14 +71,13 @@ public final class Json {
   /** Converts nested maps to a JSON object. Lists, which hold most of the data, are not copied. */
   public static ObjectNode of(Map<?, ?> document) {
     ObjectNode object = object();
-    document.forEach(
-        (name, value) -> {
-          if (value instanceof Map<?, ?> nested) {
-            object.set(name.toString(), of(nested));
-          } else {
-            object.putPOJO(name.toString(), value);
-          }
-        });
+    document.forEach((name, value) -> {
+      if (value instanceof Map<?, ?> nested) {
+        object.set(name.toString(), of(nested));
+      } else {
+        object.putPOJO(name.toString(), value);
+      }
+    });
     return object;
   }
 

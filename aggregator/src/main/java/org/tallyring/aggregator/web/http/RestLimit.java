@@ -134,13 +134,12 @@ public final class RestLimit extends SimpleDecoratingHttpService {
         };
     return HttpResponse.of(
         read(context, request, memory, tenant)
-            .whenComplete(
-                (body, failure) -> {
-                  if (anonymous && failure instanceof StatusRuntimeException) {
-                    // The status must show that Segment's batches may be lost.
-                    var unusedError = entrance.rejectUnread();
-                  }
-                })
+            .whenComplete((body, failure) -> {
+              if (anonymous && failure instanceof StatusRuntimeException) {
+                // The status must show that Segment's batches may be lost.
+                var unusedError = entrance.rejectUnread();
+              }
+            })
             .thenApply(context.makeContextAware(arrived)));
   }
 
@@ -240,15 +239,14 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     ByteArrayOutputStream body = new ByteArrayOutputStream(0);
     var unused =
         request
-            .peekData(
-                piece -> {
-                  if (body.size() + piece.length() > RequestBody.MAX_BYTES) {
-                    // Only gRPC gets here, because Armeria limits the other routes.
-                    throw GrpcErrors.tooLarge();
-                  }
-                  memory.add(piece.length());
-                  body.writeBytes(piece.array());
-                })
+            .peekData(piece -> {
+              if (body.size() + piece.length() > RequestBody.MAX_BYTES) {
+                // Only gRPC gets here, because Armeria limits the other routes.
+                throw GrpcErrors.tooLarge();
+              }
+              memory.add(piece.length());
+              body.writeBytes(piece.array());
+            })
             .peekError(whole::completeExceptionally)
             .subscribe(context.eventLoop())
             .thenRun(() -> whole.complete(HttpData.wrap(body.toByteArray())));

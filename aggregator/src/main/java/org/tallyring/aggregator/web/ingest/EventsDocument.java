@@ -218,21 +218,19 @@ public final class EventsDocument {
     Map<String, String> values = new LinkedHashMap<>();
     labels
         .properties()
-        .forEach(
-            label -> {
-              JsonNode value = label.getValue();
-              String name = field + "." + label.getKey();
-              if (value.isContainerNode()) {
-                throw bad(
-                    ErrorReason.ERROR_REASON_BAD_LABEL, name, value + " (expected: a string)");
-              }
-              String text = value.isNull() ? "" : value.asText();
-              String violation = LabelRules.violation(name, text);
-              if (violation != null) {
-                throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_LABEL, name, violation);
-              }
-              values.put(label.getKey(), text);
-            });
+        .forEach(label -> {
+          JsonNode value = label.getValue();
+          String name = field + "." + label.getKey();
+          if (value.isContainerNode()) {
+            throw bad(ErrorReason.ERROR_REASON_BAD_LABEL, name, value + " (expected: a string)");
+          }
+          String text = value.isNull() ? "" : value.asText();
+          String violation = LabelRules.violation(name, text);
+          if (violation != null) {
+            throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_LABEL, name, violation);
+          }
+          values.put(label.getKey(), text);
+        });
     return values;
   }
 

@@ -72,11 +72,10 @@ final class FirstSnapshots {
         .call(
             AdminServiceGrpc.getGetMetricStatsMethod(),
             GetMetricStatsRequest.newBuilder().setNamespace(namespace.getName()).build())
-        .thenApply(
-            stats ->
-                stats.getRangesIncluded() < stats.getRangesTotal()
-                    ? Optional.empty()
-                    : update(target, hasCounts(stats, metrics)).shared());
+        .thenApply(stats ->
+            stats.getRangesIncluded() < stats.getRangesTotal()
+                ? Optional.empty()
+                : update(target, hasCounts(stats, metrics)).shared());
   }
 
   private State update(Target target, boolean hasCounts) {

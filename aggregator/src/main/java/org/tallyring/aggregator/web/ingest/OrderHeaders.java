@@ -51,13 +51,12 @@ final class OrderHeaders {
       } else if (increment.getAmountsCount() > 0) {
         increment
             .getAmountsMap()
-            .forEach(
-                (metric, amount) -> {
-                  valued.add(metric);
-                  if (isNegative(amount.getInteger(), amount.getDecimal())) {
-                    subtracted.add(metric);
-                  }
-                });
+            .forEach((metric, amount) -> {
+              valued.add(metric);
+              if (isNegative(amount.getInteger(), amount.getDecimal())) {
+                subtracted.add(metric);
+              }
+            });
       } else if (isNegative(increment.getDelta(), increment.getDecimalDelta())) {
         subtracted.add(increment.getMetric());
       }
@@ -66,11 +65,10 @@ final class OrderHeaders {
       var unused =
           namespaces
               .resolve(request.getNamespace(), "")
-              .thenAccept(
-                  namespace -> {
-                    GAUGES.set(context, namespace, valued);
-                    MINIMUMS.set(context, namespace, subtracted);
-                  });
+              .thenAccept(namespace -> {
+                GAUGES.set(context, namespace, valued);
+                MINIMUMS.set(context, namespace, subtracted);
+              });
     }
   }
 

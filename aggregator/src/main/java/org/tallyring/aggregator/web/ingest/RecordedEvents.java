@@ -145,9 +145,8 @@ final class RecordedEvents {
     Collection<RowCount> elements = byEvent.values();
     if (returnsCounts) {
       ArrayNode counts = document.putArray("counts");
-      elements.forEach(
-          row ->
-              counts.addPOJO(row.hasCount() ? Decimals.of(row.getCount(), row.getScale()) : null));
+      elements.forEach(row ->
+          counts.addPOJO(row.hasCount() ? Decimals.of(row.getCount(), row.getScale()) : null));
     }
     if (elements.stream().anyMatch(RowCount::hasRemaining)) {
       ArrayNode quotas = document.putArray("quotas");
@@ -214,16 +213,15 @@ final class RecordedEvents {
     return new RestErrors()
         .onServiceException(context, failure)
         .aggregate()
-        .thenApply(
-            response -> {
-              try {
-                ObjectNode document = (ObjectNode) Json.read(response.content().array());
-                recorded.accept(document);
-                return HttpResponse.of(response.headers(), HttpData.wrap(Json.bytes(document)));
-              } catch (IOException impossible) {
-                throw new UncheckedIOException("an error's document is not JSON", impossible);
-              }
-            });
+        .thenApply(response -> {
+          try {
+            ObjectNode document = (ObjectNode) Json.read(response.content().array());
+            recorded.accept(document);
+            return HttpResponse.of(response.headers(), HttpData.wrap(Json.bytes(document)));
+          } catch (IOException impossible) {
+            throw new UncheckedIOException("an error's document is not JSON", impossible);
+          }
+        });
   }
 
   private static void putSuccessCounts(ObjectNode document, int applied, int duplicate) {

@@ -229,10 +229,9 @@ final class RestAuthorizerTest {
     for (String route : routes) {
       List<String> permitted =
           tokens.keySet().stream()
-              .filter(
-                  role ->
-                      requireNonNull(responses.get(route + role)).join().statusCode()
-                          != (role.equals(ANONYMOUS) ? 401 : 403))
+              .filter(role ->
+                  requireNonNull(responses.get(route + role)).join().statusCode()
+                      != (role.equals(ANONYMOUS) ? 401 : 403))
               .toList();
       table.append(route).append(": ").append(describeRoles(permitted)).append('\n');
     }

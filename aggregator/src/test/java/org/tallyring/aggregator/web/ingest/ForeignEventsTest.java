@@ -259,11 +259,9 @@ class ForeignEventsTest {
     Map.of(
             "\"a \\\"b\\\"%20c\"",
             "a \"b\" c", "%22a%22", "\"a\"", "\"a\" or \"b\"", "\"a\" or \"b\"", "\"", "\"")
-        .forEach(
-            (header, key) ->
-                assertThat(
-                        binaryMode("", "text/plain", new byte[0], header).getKey().toStringUtf8())
-                    .isEqualTo(key));
+        .forEach((header, key) ->
+            assertThat(binaryMode("", "text/plain", new byte[0], header).getKey().toStringUtf8())
+                .isEqualTo(key));
   }
 
   @Test
@@ -332,9 +330,9 @@ class ForeignEventsTest {
         sent(
             "?key=order.items.sku&metric=sold&label=country&where=paid%3Dtrue",
             """
-   {"paid":false,"order":{"items":[{"sku":1}]}}
-   {"paid":true,"country":"DE","order":{"items":[{"sku":2},{"sku":3}]}}
-   """);
+            {"paid":false,"order":{"items":[{"sku":1}]}}
+            {"paid":true,"country":"DE","order":{"items":[{"sku":2},{"sku":3}]}}
+            """);
     assertThat(sent.ignored()).isEqualTo(1);
     assertThat(sent.indexes()).containsExactly(1, 1);
     assertThat(increments(sent))

@@ -52,13 +52,12 @@ final class ServerProcessTest {
 
   @Test
   void stopsAServerThatIsNotReadyInTime() {
-    assertThatThrownBy(
-            () ->
-                ServerProcess.start(
-                    List.of("/bin/sh", "-c", "read line"),
-                    directory,
-                    "is ready",
-                    Duration.ofMillis(100)))
+    assertThatThrownBy(() ->
+            ServerProcess.start(
+                List.of("/bin/sh", "-c", "read line"),
+                directory,
+                "is ready",
+                Duration.ofMillis(100)))
         .hasMessageContaining("not ready within");
     assertThat(parent).isEmptyDirectory();
   }

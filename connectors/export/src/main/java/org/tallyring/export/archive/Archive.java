@@ -127,10 +127,9 @@ public final class Archive {
     byte[] json =
         store
             .read(name(number))
-            .orElseThrow(
-                () ->
-                    ConnectorException.failed(
-                        file + " is missing. Restore it from a copy of the archive"));
+            .orElseThrow(() ->
+                ConnectorException.failed(
+                    file + " is missing. Restore it from a copy of the archive"));
     ArchiveCommit.Builder commit = parse(name(number), json);
     if (commit.getVersion() != VERSION && commit.getVersion() != VERSION_WITH_HASHES) {
       throw ConnectorException.failed(

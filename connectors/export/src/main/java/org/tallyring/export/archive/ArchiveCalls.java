@@ -56,10 +56,9 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
       try {
         return Futures.getUnchecked(first);
       } catch (UncheckedExecutionException failed) {
-        return call(
-            admin ->
-                ClientCalls.blockingUnaryCall(
-                    admin.getChannel(), method, admin.getCallOptions(), request));
+        return call(admin ->
+            ClientCalls.blockingUnaryCall(
+                admin.getChannel(), method, admin.getCallOptions(), request));
       }
     };
   }
@@ -87,10 +86,9 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
 
   boolean mayHaveCounts(String namespace) {
     GetMetricStatsResponse stats =
-        call(
-            admin ->
-                admin.getMetricStats(
-                    GetMetricStatsRequest.newBuilder().setNamespace(namespace).build()));
+        call(admin ->
+            admin.getMetricStats(
+                GetMetricStatsRequest.newBuilder().setNamespace(namespace).build()));
     return stats.getRangesIncluded() < stats.getRangesTotal()
         || stats.getMetricsList().stream().anyMatch(metric -> metric.getHits() > 0);
   }
@@ -98,9 +96,8 @@ record ArchiveCalls(ServerConnection connection, Duration retryTimeout, Consumer
   /** A definition without its webhooks, whose URLs can hold secrets, and their rules. */
   NamespaceDefinition definition(String namespace) {
     NamespaceDefinition.Builder definition =
-        call(
-                admin ->
-                    admin.getNamespace(GetNamespaceRequest.newBuilder().setName(namespace).build()))
+        call(admin ->
+                admin.getNamespace(GetNamespaceRequest.newBuilder().setName(namespace).build()))
             .getNamespace()
             .toBuilder()
             .clearRules()

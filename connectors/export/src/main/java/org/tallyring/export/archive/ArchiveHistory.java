@@ -117,19 +117,17 @@ final class ArchiveHistory {
     List<ArchivedChange> gaps =
         changes.stream().filter(change -> change.getKind().equals(Archive.GAP)).toList();
     RangeSet<Instant> missing = TreeRangeSet.create();
-    gaps.forEach(
-        gap ->
-            missing.add(
-                gap.getFrom().isEmpty()
-                    ? Range.atMost(Instant.parse(gap.getTime()))
-                    : Range.encloseAll(
-                        List.of(Instant.parse(gap.getFrom()), Instant.parse(gap.getTime())))));
+    gaps.forEach(gap ->
+        missing.add(
+            gap.getFrom().isEmpty()
+                ? Range.atMost(Instant.parse(gap.getTime()))
+                : Range.encloseAll(
+                    List.of(Instant.parse(gap.getFrom()), Instant.parse(gap.getTime())))));
     return missing.asRanges().stream()
-        .map(
-            time ->
-                "the archive lacks any increments and deletions that were accepted "
-                    + (time.hasLowerBound() ? "from " + time.lowerEndpoint() + " to " : "before ")
-                    + time.upperEndpoint())
+        .map(time ->
+            "the archive lacks any increments and deletions that were accepted "
+                + (time.hasLowerBound() ? "from " + time.lowerEndpoint() + " to " : "before ")
+                + time.upperEndpoint())
         .toList();
   }
 }

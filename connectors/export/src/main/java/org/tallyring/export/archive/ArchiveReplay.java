@@ -198,11 +198,10 @@ public final class ArchiveReplay {
         existing.getMetricsList().stream()
             .map(MetricDefinition::getName)
             .filter(positions::mayInclude)
-            .filter(
-                metric ->
-                    then.getUid() != archived.getUid()
-                        || then.getDeletedMetricsOrDefault(metric, 0)
-                            < archived.getDeletedMetricsOrDefault(metric, 0))
+            .filter(metric ->
+                then.getUid() != archived.getUid()
+                    || then.getDeletedMetricsOrDefault(metric, 0)
+                        < archived.getDeletedMetricsOrDefault(metric, 0))
             .collect(Collectors.toSet());
     ArchiveHistory history =
         new ArchiveHistory(archive, Math.min(first, reached.getNumber()), last);
@@ -233,11 +232,10 @@ public final class ArchiveReplay {
     long end = work.history.last().getNextPosition();
     List<ArchiveHistory.DataFile> files =
         work.history.files().stream()
-            .filter(
-                file ->
-                    file.lastRow() > work.complete
-                        && period.overlaps(
-                            file.summary().getMinEventMillis(), file.summary().getMaxEventMillis()))
+            .filter(file ->
+                file.lastRow() > work.complete
+                    && period.overlaps(
+                        file.summary().getMinEventMillis(), file.summary().getMaxEventMillis()))
             .toList();
     long total = files.stream().mapToLong(ArchiveHistory.DataFile::rows).sum();
     long start = files.isEmpty() ? end : files.get(0).start();

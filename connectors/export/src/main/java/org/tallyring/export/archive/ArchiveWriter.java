@@ -79,16 +79,15 @@ final class ArchiveWriter {
     committed =
         archive
             .recover()
-            .orElseGet(
-                () ->
-                    ArchiveCommit.newBuilder()
-                        .setArchive(UUID.randomUUID().toString())
-                        .setClusterId(topology.getClusterId())
-                        .setNamespace(cluster.definition(settings.namespace()))
-                        .addAllRanges(
-                            Collections.nCopies(
-                                topology.getRangeCount(), ArchivedRange.getDefaultInstance()))
-                        .build());
+            .orElseGet(() ->
+                ArchiveCommit.newBuilder()
+                    .setArchive(UUID.randomUUID().toString())
+                    .setClusterId(topology.getClusterId())
+                    .setNamespace(cluster.definition(settings.namespace()))
+                    .addAllRanges(
+                        Collections.nCopies(
+                            topology.getRangeCount(), ArchivedRange.getDefaultInstance()))
+                    .build());
     if (!committed.getNamespace().getName().equals(settings.namespace())) {
       throw ConnectorException.invalid(
           "--namespace",
@@ -202,10 +201,8 @@ final class ArchiveWriter {
             .setNamespace(settings.namespace())
             .setArchivedUntilMillis(read.getUntilMillis())
             .setRetentionMillis(retention.toMillis());
-    return cluster.call(
-        admin ->
-            admin.holdJournal(
-                (read.hasNext() ? request.setFrom(read.getNext()) : request).build()));
+    return cluster.call(admin ->
+        admin.holdJournal((read.hasNext() ? request.setFrom(read.getNext()) : request).build()));
   }
 
   /** Copies a range's changes up to the end of an hour, and returns the hour of its next change. */
@@ -363,10 +360,9 @@ final class ArchiveWriter {
     // An idle namespace needs a commit only before a segment can be dropped.
     boolean leftSegment =
         IntStream.range(0, state.getRangesCount())
-            .anyMatch(
-                range ->
-                    state.getRanges(range).getNext().getEntry().getSegment()
-                        != committed.getRanges(range).getNext().getEntry().getSegment());
+            .anyMatch(range ->
+                state.getRanges(range).getNext().getEntry().getSegment()
+                    != committed.getRanges(range).getNext().getEntry().getSegment());
     if (leftSegment
         || state.getNextPosition() > committed.getNextPosition()
         || !state.getNamespace().equals(committed.getNamespace())) {
@@ -387,15 +383,14 @@ final class ArchiveWriter {
     NamespaceDefinition before = state.getNamespace();
     current
         .getDeletedMetricsMap()
-        .forEach(
-            (metric, times) -> {
-              if (current.getUid() == before.getUid()
-                  && times > before.getDeletedMetricsOrDefault(metric, 0)) {
-                change(Archive.DELETE_METRIC, 0, System.currentTimeMillis())
-                    .setMetric(metric)
-                    .setNamespaceUid(current.getUid());
-              }
-            });
+        .forEach((metric, times) -> {
+          if (current.getUid() == before.getUid()
+              && times > before.getDeletedMetricsOrDefault(metric, 0)) {
+            change(Archive.DELETE_METRIC, 0, System.currentTimeMillis())
+                .setMetric(metric)
+                .setNamespaceUid(current.getUid());
+          }
+        });
     state.setNamespace(current);
   }
 

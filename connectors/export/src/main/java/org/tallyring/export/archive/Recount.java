@@ -48,12 +48,11 @@ record Recount(ArchiveHistory history) implements RowSelection {
     history.changes(Archive.RESTORE).stream()
         .filter(this::includes)
         .findFirst()
-        .ifPresent(
-            restore ->
-                omissions.add(
-                    "a restore replaced the counts at "
-                        + restore.getTime()
-                        + ". The archive lacks the restored counts, so only later increments are counted"));
+        .ifPresent(restore ->
+            omissions.add(
+                "a restore replaced the counts at "
+                    + restore.getTime()
+                    + ". The archive lacks the restored counts, so only later increments are counted"));
     return omissions;
   }
 }

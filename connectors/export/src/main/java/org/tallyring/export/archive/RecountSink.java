@@ -25,11 +25,9 @@ final class RecountSink implements EventSink {
     client =
         target
             .client()
-            .onFailure(
-                failure ->
-                    rejections.add(
-                        failure.increment().toString(),
-                        String.valueOf(failure.cause().getMessage())))
+            .onFailure(failure ->
+                rejections.add(
+                    failure.increment().toString(), String.valueOf(failure.cause().getMessage())))
             .build();
     try {
       this.source = client.source(source);

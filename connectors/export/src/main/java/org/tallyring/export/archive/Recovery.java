@@ -251,9 +251,8 @@ final class Recovery implements RowSelection {
   private List<String> gaps() {
     return ArchiveHistory.gaps(
         history.changes(Archive.GAP).stream()
-            .filter(
-                gap ->
-                    !isComparable || ORDER.compare(gap.getEntry(), cut.get(gap.getRangeId())) > 0)
+            .filter(gap ->
+                !isComparable || ORDER.compare(gap.getEntry(), cut.get(gap.getRangeId())) > 0)
             .toList());
   }
 
@@ -267,11 +266,10 @@ final class Recovery implements RowSelection {
     List<String> omissions = new ArrayList<>(gaps());
     history.changes(Archive.DELETE_METRIC).stream()
         .filter(deletion -> Namespaces.metric(target, deletion.getMetric()).isPresent())
-        .forEach(
-            deletion ->
-                omissions.add(
-                    "metric %s was deleted by %s, which a recovery does not repeat"
-                        .formatted(deletion.getMetric(), deletion.getTime())));
+        .forEach(deletion ->
+            omissions.add(
+                "metric %s was deleted by %s, which a recovery does not repeat"
+                    .formatted(deletion.getMetric(), deletion.getTime())));
     if (discarded > 0) {
       omissions.add(
           "skipped %d increments that another restore discarded, or that followed the restore of an earlier backup"

@@ -82,12 +82,10 @@ final class ReplayDeletions {
         .filter(length -> length <= key.length())
         .map(length -> length == 0 ? hashes.ofKey(key) : hashes.ofPrefix(key.substring(0, length)))
         .flatMap(hash -> byHash.get(hash).stream())
-        .anyMatch(
-            deletion ->
-                deletion.getPosition() > position
-                    && deletion.getRangeId() == row.rangeId()
-                    && (deletion.getMetric().isEmpty()
-                        || deletion.getMetric().equals(row.metric())));
+        .anyMatch(deletion ->
+            deletion.getPosition() > position
+                && deletion.getRangeId() == row.rangeId()
+                && (deletion.getMetric().isEmpty() || deletion.getMetric().equals(row.metric())));
   }
 
   /**

@@ -23,10 +23,8 @@ record ReplayedPositions(List<SourcePosition> positions) {
 
   long highest() {
     return positions.stream()
-        .flatMap(
-            each ->
-                Stream.concat(
-                    Stream.of(each.getPosition()), each.getRestoredPositionsList().stream()))
+        .flatMap(each ->
+            Stream.concat(Stream.of(each.getPosition()), each.getRestoredPositionsList().stream()))
         .reduce(NOTHING, Math::max);
   }
 

@@ -36,28 +36,25 @@ record TargetDefinition(ArchiveCalls cluster, ReplayTarget target) {
     NamespaceDefinition existing =
         cluster
             .findDefinition(target.namespace())
-            .orElseGet(
-                () -> {
-                  requireCreate("namespace " + target.namespace());
-                  return cluster
-                      .call(
-                          admin ->
-                              admin.createNamespace(
-                                  CreateNamespaceRequest.newBuilder().setNamespace(wanted).build()))
-                      .getNamespace();
-                });
+            .orElseGet(() -> {
+              requireCreate("namespace " + target.namespace());
+              return cluster
+                  .call(admin ->
+                      admin.createNamespace(
+                          CreateNamespaceRequest.newBuilder().setNamespace(wanted).build()))
+                  .getNamespace();
+            });
     for (MetricDefinition metric : wanted.getMetricsList()) {
       if (Namespaces.metric(existing, metric.getName()).isEmpty()) {
         requireCreate("metric " + metric.getName());
         existing =
             cluster
-                .call(
-                    admin ->
-                        admin.createMetric(
-                            CreateMetricRequest.newBuilder()
-                                .setNamespace(target.namespace())
-                                .setMetric(metric)
-                                .build()))
+                .call(admin ->
+                    admin.createMetric(
+                        CreateMetricRequest.newBuilder()
+                            .setNamespace(target.namespace())
+                            .setMetric(metric)
+                            .build()))
                 .getNamespace();
       }
       MetricDefinition found = Namespaces.metric(existing, metric.getName()).orElseThrow();

@@ -75,9 +75,8 @@ final class ArchiveCrashTest {
     try (var connection =
         ServerConnection.to(address, new Timeouts(Waits.TIMEOUT, Waits.TIMEOUT), Login.NONE)) {
       ArchiveCalls cluster = new ArchiveCalls(connection, Waits.TIMEOUT, note -> {});
-      CrashPoint.forEach(
-          crash ->
-              check(crash, cluster, new DirectoryStore(Files.createTempDirectory(directory, ""))));
+      CrashPoint.forEach(crash ->
+          check(crash, cluster, new DirectoryStore(Files.createTempDirectory(directory, ""))));
     }
   }
 

@@ -117,9 +117,8 @@ public final class DateOrders {
       return;
     }
     List<String> choices = new ArrayList<>();
-    interpretations.forEach(
-        (date, order) ->
-            choices.add("--time-format " + order.format() + " for " + DISPLAY_FORMAT.format(date)));
+    interpretations.forEach((date, order) ->
+        choices.add("--time-format " + order.format() + " for " + DISPLAY_FORMAT.format(date)));
     throw new MappingException(
         ambiguousWhere
             + ": "
@@ -134,12 +133,11 @@ public final class DateOrders {
     if (ambiguous != null) {
       ambiguous
           .dates()
-          .forEach(
-              (order, date) -> {
-                if (possible.contains(order)) {
-                  interpretations.putIfAbsent(date, order);
-                }
-              });
+          .forEach((order, date) -> {
+            if (possible.contains(order)) {
+              interpretations.putIfAbsent(date, order);
+            }
+          });
     }
     return interpretations;
   }

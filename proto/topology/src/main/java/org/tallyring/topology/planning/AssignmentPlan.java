@@ -30,10 +30,9 @@ public record AssignmentPlan(Assignment target, List<Move> moves) {
       counts.merge(move.reason(), 1, Integer::sum);
     }
     return counts.entrySet().stream()
-        .map(
-            count ->
-                "%s of %s ranges %s"
-                    .formatted(count.getValue(), target.rangeCount(), count.getKey().effect()))
+        .map(count ->
+            "%s of %s ranges %s"
+                .formatted(count.getValue(), target.rangeCount(), count.getKey().effect()))
         .collect(Collectors.joining("; "));
   }
 

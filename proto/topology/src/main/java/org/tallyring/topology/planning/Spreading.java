@@ -90,9 +90,8 @@ final class Spreading {
         Assignment.of(owners),
         moved.stream()
             .sorted()
-            .map(
-                range ->
-                    new Move(range, current.toList().get(range), owners.get(range), Reason.HEAVY))
+            .map(range ->
+                new Move(range, current.toList().get(range), owners.get(range), Reason.HEAVY))
             .toList());
   }
 

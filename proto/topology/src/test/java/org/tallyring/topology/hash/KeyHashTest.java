@@ -35,12 +35,11 @@ final class KeyHashTest {
           .lines()
           .filter(line -> !line.startsWith("#"))
           .map(line -> line.split("\t", -1))
-          .map(
-              column ->
-                  new Vector(
-                      column[0],
-                      HexFormat.of().parseHex(column[1]),
-                      Long.parseUnsignedLong(column[2], 16)))
+          .map(column ->
+              new Vector(
+                  column[0],
+                  HexFormat.of().parseHex(column[1]),
+                  Long.parseUnsignedLong(column[2], 16)))
           .toList();
     }
   }

@@ -171,14 +171,13 @@ final class KeyRulesTest {
     Arbitrary<byte[]> leadAndContinuations =
         Arbitraries.bytes()
             .between((byte) 0xC0, (byte) 0xF7)
-            .flatMap(
-                lead ->
-                    Arbitraries.bytes()
-                        .between((byte) 0x80, (byte) 0xBF)
-                        .array(byte[].class)
-                        .ofMinSize(1)
-                        .ofMaxSize(3)
-                        .map(rest -> concatenation(new byte[] {lead}, rest)));
+            .flatMap(lead ->
+                Arbitraries.bytes()
+                    .between((byte) 0x80, (byte) 0xBF)
+                    .array(byte[].class)
+                    .ofMinSize(1)
+                    .ofMaxSize(3)
+                    .map(rest -> concatenation(new byte[] {lead}, rest)));
     return Arbitraries.frequencyOf(
             Tuple.of(6, ascii),
             Tuple.of(4, characters),

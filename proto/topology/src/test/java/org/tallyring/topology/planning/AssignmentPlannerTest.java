@@ -31,12 +31,11 @@ final class AssignmentPlannerTest {
     assertThat(plan.target().load().values()).containsExactlyInAnyOrder(21, 21, 22);
     assertThat(plan.moves()).hasSize(64);
     assertThat(plan.moves())
-        .allSatisfy(
-            move -> {
-              assertThat(move.from()).isEmpty();
-              assertThat(move.to()).isEqualTo(plan.target().ownerOf(move.rangeId()));
-              assertThat(move.reason()).isEqualTo(Reason.UNASSIGNED);
-            });
+        .allSatisfy(move -> {
+          assertThat(move.from()).isEmpty();
+          assertThat(move.to()).isEqualTo(plan.target().ownerOf(move.rangeId()));
+          assertThat(move.reason()).isEqualTo(Reason.UNASSIGNED);
+        });
   }
 
   @Test
@@ -50,11 +49,10 @@ final class AssignmentPlannerTest {
     AssignmentPlan plan = AssignmentPlanner.plan(shards("a", "b", "c", "d"), current);
     assertThat(plan.moves()).hasSize(16);
     assertThat(plan.moves())
-        .allSatisfy(
-            move -> {
-              assertThat(move.to()).isEqualTo("d");
-              assertThat(move.reason()).isEqualTo(Reason.REBALANCE);
-            });
+        .allSatisfy(move -> {
+          assertThat(move.to()).isEqualTo("d");
+          assertThat(move.reason()).isEqualTo(Reason.REBALANCE);
+        });
     assertThat(plan.target().load().values()).containsExactly(16, 16, 16, 16);
   }
 
@@ -67,11 +65,10 @@ final class AssignmentPlannerTest {
         .containsExactlyElementsOf(current.rangesOf("c"));
     assertThat(plan.moves()).extracting(Move::to).contains("a", "b", "d");
     assertThat(plan.moves())
-        .allSatisfy(
-            move -> {
-              assertThat(move.from()).isEqualTo("c");
-              assertThat(move.reason()).isEqualTo(Reason.OWNER_DEAD);
-            });
+        .allSatisfy(move -> {
+          assertThat(move.from()).isEqualTo("c");
+          assertThat(move.reason()).isEqualTo(Reason.OWNER_DEAD);
+        });
     assertThat(plan.target().load().values()).containsExactlyInAnyOrder(21, 21, 22);
   }
 
@@ -104,11 +101,10 @@ final class AssignmentPlannerTest {
     assertThat(plan.target()).isEqualTo(NEW_CLUSTER);
     assertThat(plan.moves())
         .hasSize(64)
-        .allSatisfy(
-            move -> {
-              assertThat(move.to()).isEmpty();
-              assertThat(move.reason()).isEqualTo(Reason.OWNER_DEAD);
-            });
+        .allSatisfy(move -> {
+          assertThat(move.to()).isEmpty();
+          assertThat(move.reason()).isEqualTo(Reason.OWNER_DEAD);
+        });
     assertThat(AssignmentPlanner.plan(List.of(), NEW_CLUSTER).moves()).isEmpty();
   }
 

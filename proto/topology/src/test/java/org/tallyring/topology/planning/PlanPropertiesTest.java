@@ -93,12 +93,10 @@ final class PlanPropertiesTest {
     AssignmentPlan plan = cluster.step(99, 1);
     assertThat(plan.moves()).hasSize((1 << bits) / (others + 1));
     assertThat(plan.moves())
-        .allSatisfy(
-            move -> {
-              assertThat(move.to()).isEqualTo("shard-99");
-              assertThat(move.reason())
-                  .isEqualTo(others == 0 ? Reason.UNASSIGNED : Reason.REBALANCE);
-            });
+        .allSatisfy(move -> {
+          assertThat(move.to()).isEqualTo("shard-99");
+          assertThat(move.reason()).isEqualTo(others == 0 ? Reason.UNASSIGNED : Reason.REBALANCE);
+        });
   }
 
   @Property(tries = 300)
@@ -159,11 +157,10 @@ final class PlanPropertiesTest {
     Set<Integer> covered = new HashSet<>();
     for (PlannedShard shard : members.values()) {
       AssignmentPlanner.standbys(members.values(), Set.of(), assignment, shard.id()).stream()
-          .filter(
-              range ->
-                  !Objects.requireNonNull(members.get(assignment.ownerOf(range)))
-                      .zone()
-                      .equals(shard.zone()))
+          .filter(range ->
+              !Objects.requireNonNull(members.get(assignment.ownerOf(range)))
+                  .zone()
+                  .equals(shard.zone()))
           .forEach(covered::add);
     }
 

@@ -108,9 +108,8 @@ final class HashRingTest {
 
   @Test
   void rejectsDuplicateShardIds() {
-    assertThatThrownBy(
-            () ->
-                new HashRing(List.of(new PlannedShard("a", 1, "x"), new PlannedShard("a", 2, "y"))))
+    assertThatThrownBy(() ->
+            new HashRing(List.of(new PlannedShard("a", 1, "x"), new PlannedShard("a", 2, "y"))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shard: a twice (expected: distinct ids)");
   }

@@ -42,10 +42,9 @@ final class RangeSharesTest {
     assertThat(quotas.stream().mapToInt(RangeShares::most).sum())
         .isGreaterThanOrEqualTo(rangeCount);
     assertThat(quotas)
-        .allSatisfy(
-            quota -> {
-              assertThat(quota.most() - quota.least()).isBetween(0, 1);
-              assertThat(quota.bound()).isGreaterThanOrEqualTo(quota.most());
-            });
+        .allSatisfy(quota -> {
+          assertThat(quota.most() - quota.least()).isBetween(0, 1);
+          assertThat(quota.bound()).isGreaterThanOrEqualTo(quota.most());
+        });
   }
 }

@@ -53,14 +53,13 @@ class CalendarTest {
             .toArray();
     LongStream around =
         LongStream.of(changes)
-            .flatMap(
-                change ->
-                    LongStream.of(
-                        change - 1,
-                        change,
-                        change + random.nextLong(-HOUR, HOUR),
-                        change + random.nextLong(-24 * HOUR, 24 * HOUR),
-                        change + random.nextLong(-48 * HOUR, 48 * HOUR)));
+            .flatMap(change ->
+                LongStream.of(
+                    change - 1,
+                    change,
+                    change + random.nextLong(-HOUR, HOUR),
+                    change + random.nextLong(-24 * HOUR, 24 * HOUR),
+                    change + random.nextLong(-48 * HOUR, 48 * HOUR)));
     return LongStream.concat(
         around, random.longs(200, millis("1840-01-01T00:00:00Z"), millis("2100-01-01T00:00:00Z")));
   }
@@ -87,41 +86,39 @@ class CalendarTest {
     BucketWidth buckets = buckets(name);
     ZoneId zone = ZoneId.of(name);
     moments(name)
-        .forEach(
-            time -> {
-              long finer = time;
-              long finerEnd = time + 1;
-              for (WindowLevel level : LEVELS) {
-                long start = buckets.start(level, time);
-                long end = buckets.end(level, start);
-                assertThat(time)
-                    .as("%s %s", level, Instant.ofEpochMilli(time))
-                    .isBetween(start, end - 1);
-                assertThat(start).isLessThanOrEqualTo(finer);
-                assertThat(end).isGreaterThanOrEqualTo(finerEnd);
-                assertThat(buckets.start(level, end)).as("no gap").isEqualTo(end);
-                assertThat(buckets.start(level, end - 1)).as("no overlap").isEqualTo(start);
-                assertThat(buckets.previous(level, end)).isEqualTo(start);
-                finer = start;
-                finerEnd = end;
-              }
-            });
+        .forEach(time -> {
+          long finer = time;
+          long finerEnd = time + 1;
+          for (WindowLevel level : LEVELS) {
+            long start = buckets.start(level, time);
+            long end = buckets.end(level, start);
+            assertThat(time)
+                .as("%s %s", level, Instant.ofEpochMilli(time))
+                .isBetween(start, end - 1);
+            assertThat(start).isLessThanOrEqualTo(finer);
+            assertThat(end).isGreaterThanOrEqualTo(finerEnd);
+            assertThat(buckets.start(level, end)).as("no gap").isEqualTo(end);
+            assertThat(buckets.start(level, end - 1)).as("no overlap").isEqualTo(start);
+            assertThat(buckets.previous(level, end)).isEqualTo(start);
+            finer = start;
+            finerEnd = end;
+          }
+        });
     moments(name)
-        .forEach(
-            time -> {
-              LocalDate date = dateBegun(zone, time);
-              assertThat(buckets.start(WindowLevel.DAY, time)).isEqualTo(begin(zone, date));
-              assertThat(buckets.start(WindowLevel.MONTH, time))
-                  .isEqualTo(begin(zone, date.withDayOfMonth(1)));
-              long hour = buckets.start(WindowLevel.HOUR, time);
-              assertThat(
-                      LocalDateTime.ofInstant(Instant.ofEpochMilli(hour), zone)
-                          .truncatedTo(ChronoUnit.HOURS))
-                  .isEqualTo(
-                      LocalDateTime.ofInstant(Instant.ofEpochMilli(time), zone)
-                          .truncatedTo(ChronoUnit.HOURS));
-              assertThat(buckets.end(WindowLevel.HOUR, hour) - hour).isLessThanOrEqualTo(HOUR);
-            });
+        .forEach(time -> {
+          LocalDate date = dateBegun(zone, time);
+          assertThat(buckets.start(WindowLevel.DAY, time)).isEqualTo(begin(zone, date));
+          assertThat(buckets.start(WindowLevel.MONTH, time))
+              .isEqualTo(begin(zone, date.withDayOfMonth(1)));
+          long hour = buckets.start(WindowLevel.HOUR, time);
+          assertThat(
+                  LocalDateTime.ofInstant(Instant.ofEpochMilli(hour), zone)
+                      .truncatedTo(ChronoUnit.HOURS))
+              .isEqualTo(
+                  LocalDateTime.ofInstant(Instant.ofEpochMilli(time), zone)
+                      .truncatedTo(ChronoUnit.HOURS));
+          assertThat(buckets.end(WindowLevel.HOUR, hour) - hour).isLessThanOrEqualTo(HOUR);
+        });
   }
 
   /** The latest date that has begun. It is not the local date after an overlap across midnight. */

@@ -31,13 +31,12 @@ final class SeriesPeriodTest {
         .hasMessage(
             "start_time: 1970-01-01T00:00:00Z (expected: at most 10000 minutes before end_time,"
                 + " 1970-01-07T22:40:00.001Z)");
-    assertThatThrownBy(
-            () ->
-                SeriesPeriod.of(
-                    WindowLevel.MINUTE,
-                    BucketWidth.MINUTE,
-                    WindowLevel.MIN_TIME_MILLIS,
-                    WindowLevel.MAX_TIME_MILLIS - 1))
+    assertThatThrownBy(() ->
+            SeriesPeriod.of(
+                WindowLevel.MINUTE,
+                BucketWidth.MINUTE,
+                WindowLevel.MIN_TIME_MILLIS,
+                WindowLevel.MAX_TIME_MILLIS - 1))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -73,10 +72,9 @@ final class SeriesPeriodTest {
 
     assertThat(SeriesPeriod.kept(period, KeptBuckets.EVERYTHING)).isEqualTo(period);
     assertThat(SeriesPeriod.kept(period, kept).startMillis()).isEqualTo(9 * 3_600_000);
-    assertThatThrownBy(
-            () ->
-                SeriesPeriod.kept(
-                    period, KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 10 * 3_600_000)))
+    assertThatThrownBy(() ->
+            SeriesPeriod.kept(
+                period, KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 10 * 3_600_000)))
         .isInstanceOf(NotKeptException.class)
         .hasMessage(
             "end_time: 1970-01-01T10:00:00Z (expected: 1970-01-01T10:00:00Z or later; earlier hours have expired)");

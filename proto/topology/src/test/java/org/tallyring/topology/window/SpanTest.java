@@ -105,11 +105,10 @@ final class SpanTest {
           resolve(TimeSelection.span(Duration.ofDays(7), now), keptFrom(WindowLevel.MINUTE, NOW));
       assertThat(resolved).isEqualTo(new Resolved(week, true, false, Resolved.State.CHANGING));
     }
-    assertThatThrownBy(
-            () ->
-                resolve(
-                    TimeSelection.span(Duration.ofDays(7), Moment.at(NOW - MINUTE)),
-                    keptFrom(WindowLevel.MINUTE, NOW)))
+    assertThatThrownBy(() ->
+            resolve(
+                TimeSelection.span(Duration.ofDays(7), Moment.at(NOW - MINUTE)),
+                keptFrom(WindowLevel.MINUTE, NOW)))
         .isInstanceOf(NotKeptException.class);
   }
 
@@ -179,11 +178,10 @@ final class SpanTest {
     if (resolved == null) {
       assertThat(LEVELS)
           .as("levels that could have answered")
-          .noneMatch(
-              level ->
-                  query.kept().from(level) <= query.start()
-                      && query.width().start(level, query.start()) == query.start()
-                      && query.width().start(level, query.end()) == query.end());
+          .noneMatch(level ->
+              query.kept().from(level) <= query.start()
+                  && query.width().start(level, query.start()) == query.start()
+                  && query.width().start(level, query.end()) == query.end());
     } else {
       assertThat(resolved.interval().startMillis()).isEqualTo(query.start());
       assertThat(resolved.interval().endMillis()).isEqualTo(query.end());
@@ -198,23 +196,21 @@ final class SpanTest {
 
     List<Interval> around =
         LEVELS.stream()
-            .map(
-                level ->
-                    new Interval(
-                        level,
-                        query.width(),
-                        query.width().start(level, query.start()),
-                        query.width().endAtOrAfter(level, query.end())))
+            .map(level ->
+                new Interval(
+                    level,
+                    query.width(),
+                    query.width().start(level, query.start()),
+                    query.width().endAtOrAfter(level, query.end())))
             .filter(query.kept()::keeps)
             .toList();
     Interval interval = resolved.interval();
     assertThat(around).contains(interval);
     assertThat(resolved.isFinal()).isEqualTo(interval.endMillis() + LATENESS <= query.now());
     assertThat(around)
-        .allMatch(
-            other ->
-                other.startMillis() <= interval.startMillis()
-                    && other.endMillis() >= interval.endMillis());
+        .allMatch(other ->
+            other.startMillis() <= interval.startMillis()
+                && other.endMillis() >= interval.endMillis());
     assertThat(resolved.isWider())
         .isEqualTo(interval.startMillis() < query.start() || interval.endMillis() > query.end());
   }
@@ -302,11 +298,10 @@ final class SpanTest {
         Arbitraries.longs().between(MINUTE, Duration.ofDays(401).toMillis());
     Arbitrary<KeptBuckets> kept =
         Combinators.combine(retention, retention, retention)
-            .as(
-                (minutes, hours, days) ->
-                    keptFrom(WindowLevel.MINUTE, NOW - minutes)
-                        .and(keptFrom(WindowLevel.HOUR, NOW - hours))
-                        .and(keptFrom(WindowLevel.DAY, NOW - days)));
+            .as((minutes, hours, days) ->
+                keptFrom(WindowLevel.MINUTE, NOW - minutes)
+                    .and(keptFrom(WindowLevel.HOUR, NOW - hours))
+                    .and(keptFrom(WindowLevel.DAY, NOW - days)));
     Arbitrary<BucketWidth> widths =
         Arbitraries.of(1L, 1_000L, 10_000L, MINUTE, 15 * MINUTE, 60 * MINUTE).map(BucketWidth::new);
     Arbitrary<Long> units = Arbitraries.of(1L, 60 * MINUTE, 24 * 60 * MINUTE);
@@ -316,14 +311,13 @@ final class SpanTest {
             units,
             widths,
             kept)
-        .as(
-            (length, ago, unit, width, all) ->
-                new SpanQuery(
-                    Duration.ofMillis((length + unit - 1) / unit * unit),
-                    (NOW - ago) / unit * unit,
-                    NOW,
-                    width,
-                    all));
+        .as((length, ago, unit, width, all) ->
+            new SpanQuery(
+                Duration.ofMillis((length + unit - 1) / unit * unit),
+                (NOW - ago) / unit * unit,
+                NOW,
+                width,
+                all));
   }
 
   private static KeptBuckets keptFrom(WindowLevel level, long millis) {

@@ -30,18 +30,17 @@ final class LockedEntryLoggerTest {
     try (DefaultEntryLogger logger = open(directory, entry -> true)) {
       long previous = logger.addEntry(1, entry(0));
       FutureTask<Boolean> rolls =
-          new FutureTask<>(
-              () -> {
-                for (int i = 0; i < 100; i++) {
-                  if (checkpoint) {
-                    logger.prepareSortedLedgerStorageCheckpoint(1);
-                  } else {
-                    // It rolls each time, because no flush has started in the current log.
-                    assertThat(logger.commitEntryMemTableFlush()).isTrue();
-                  }
-                }
-                return true;
-              });
+          new FutureTask<>(() -> {
+            for (int i = 0; i < 100; i++) {
+              if (checkpoint) {
+                logger.prepareSortedLedgerStorageCheckpoint(1);
+              } else {
+                // It rolls each time, because no flush has started in the current log.
+                assertThat(logger.commitEntryMemTableFlush()).isTrue();
+              }
+            }
+            return true;
+          });
       new Thread(rolls).start();
       try {
         for (long id = 1; !rolls.isDone(); id++) {

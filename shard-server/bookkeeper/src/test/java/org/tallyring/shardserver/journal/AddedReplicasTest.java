@@ -30,14 +30,13 @@ final class AddedReplicasTest {
 
   private static void addReplicas(RegisteredBookies bookies, int replicas) {
     await()
-        .untilAsserted(
-            () -> {
-              bookies.addReplicas(1 << 30, () -> true);
-              StoredReplicas counted = bookies.countReplicas();
-              assertThat(counted.getPendingBytes()).isZero();
-              assertThat(counted.getUnderReplicatedLedgers()).isZero();
-              assertThat(counted.getByRangeMap().values()).containsOnly(replicas);
-            });
+        .untilAsserted(() -> {
+          bookies.addReplicas(1 << 30, () -> true);
+          StoredReplicas counted = bookies.countReplicas();
+          assertThat(counted.getPendingBytes()).isZero();
+          assertThat(counted.getUnderReplicatedLedgers()).isZero();
+          assertThat(counted.getByRangeMap().values()).containsOnly(replicas);
+        });
   }
 
   private static byte[] random(int bytes) {
@@ -68,10 +67,9 @@ final class AddedReplicasTest {
 
         JournalBookie second = cluster.startBookie("second", "north");
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(journals.bookies().countReplicas().getPendingBytes())
-                        .isGreaterThan(content.length));
+            .untilAsserted(() ->
+                assertThat(journals.bookies().countReplicas().getPendingBytes())
+                    .isGreaterThan(content.length));
         journals.bookies().addReplicas(1 << 30, () -> false);
         assertThat(journals.bookies().countReplicas().getByRangeOrThrow(0)).isEqualTo(1);
         addReplicas(journals.bookies(), 2);

@@ -123,14 +123,13 @@ final class FiveReplicasTest {
 
   private void awaitFiveReplicas() {
     await()
-        .untilAsserted(
-            () -> {
-              journals.bookies().addReplicas(1 << 30, () -> true);
-              StoredReplicas counted = journals.bookies().countReplicas();
-              assertThat(counted.getPendingBytes()).isZero();
-              assertThat(counted.getByRangeMap().values()).containsOnly(5);
-              assertThat(counted.getMargin().getBookies()).isEqualTo(2);
-            });
+        .untilAsserted(() -> {
+          journals.bookies().addReplicas(1 << 30, () -> true);
+          StoredReplicas counted = journals.bookies().countReplicas();
+          assertThat(counted.getPendingBytes()).isZero();
+          assertThat(counted.getByRangeMap().values()).containsOnly(5);
+          assertThat(counted.getMargin().getBookies()).isEqualTo(2);
+        });
   }
 
   private void start(String... ids) {

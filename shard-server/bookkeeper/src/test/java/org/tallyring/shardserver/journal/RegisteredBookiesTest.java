@@ -140,11 +140,10 @@ final class RegisteredBookiesTest {
           get(journal.close());
         }
         assertThat(get(bookies.list()))
-            .allSatisfy(
-                bookie -> {
-                  assertThat(bookie.getZone()).isEqualTo("north");
-                  assertThat(bookie.getAddress()).matches("127.0.0.1:[0-9]+");
-                });
+            .allSatisfy(bookie -> {
+              assertThat(bookie.getZone()).isEqualTo("north");
+              assertThat(bookie.getAddress()).matches("127.0.0.1:[0-9]+");
+            });
         assertRefused(
             ErrorReason.ERROR_REASON_BOOKIE_IS_LIVE, () -> get(bookies.remove("bookie-2", false)));
         assertRefused(
@@ -157,11 +156,9 @@ final class RegisteredBookiesTest {
         admin.setLostBookieRecoveryDelay(3_600);
         cluster.bookies.get(1).close();
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(states(bookies))
-                        .containsExactly(
-                            "bookie-1 WRITABLE", "bookie-2 GONE", "bookie-3 WRITABLE"));
+            .untilAsserted(() ->
+                assertThat(states(bookies))
+                    .containsExactly("bookie-1 WRITABLE", "bookie-2 GONE", "bookie-3 WRITABLE"));
         assertThat(bookies.countReplicas().getUnderReplicatedLedgers()).isPositive();
         assertThat(get(bookies.remove("bookie-2", false))).isPositive();
         await().until(() -> get(bookies.remove("bookie-2", false)) == 0);

@@ -175,13 +175,12 @@ final class RepairRoomTest {
 
     try (BookKeeper client = (BookKeeper) requireNonNull(connect.invoke(null, conf))) {
       await()
-          .untilAsserted(
-              () -> {
-                for (int i = 0; i < 20; i++) {
-                  assertThat(write(client, 0, 0).getLedgerMetadata().getEnsembleAt(0))
-                      .doesNotContain(BookieId.parse("c"));
-                }
-              });
+          .untilAsserted(() -> {
+            for (int i = 0; i < 20; i++) {
+              assertThat(write(client, 0, 0).getLedgerMetadata().getEnsembleAt(0))
+                  .doesNotContain(BookieId.parse("c"));
+            }
+          });
     }
   }
 }

@@ -568,17 +568,16 @@ class AllOperationsModelTest {
     }
 
     private void changeTtl() {
-      define(
-          () -> {
-            if (random.nextInt(4) == 0) {
-              definition.clearKeyTtlMillis();
-            } else {
-              if (!definition.hasKeyTtlMillis()) {
-                model.markAllActive(now);
-              }
-              definition.setKeyTtlMillis(pick(List.of(DAY, 3 * DAY, 20 * DAY)));
-            }
-          });
+      define(() -> {
+        if (random.nextInt(4) == 0) {
+          definition.clearKeyTtlMillis();
+        } else {
+          if (!definition.hasKeyTtlMillis()) {
+            model.markAllActive(now);
+          }
+          definition.setKeyTtlMillis(pick(List.of(DAY, 3 * DAY, 20 * DAY)));
+        }
+      });
     }
 
     private void swapWhenFull() {

@@ -402,10 +402,8 @@ class AmountsModelTest {
                 : counted.stream()
                         .filter(within)
                         .mapToLong(each -> each.time / MINUTE * MINUTE + MINUTE)
-                        .filter(
-                            from ->
-                                expected("calls", ALL, within.and(each -> each.time >= from))
-                                    <= room)
+                        .filter(from ->
+                            expected("calls", ALL, within.and(each -> each.time >= from)) <= room)
                         .min()
                         .orElse(0)
                     + quota.getLastMillis()
@@ -427,11 +425,10 @@ class AmountsModelTest {
 
     private Stream<Counted> rows(String metric, Interval time, Predicate<Counted> filter) {
       return counted.stream()
-          .filter(
-              row ->
-                  row.metric.equals(metric)
-                      && row.time >= time.startMillis()
-                      && row.time < time.endMillis())
+          .filter(row ->
+              row.metric.equals(metric)
+                  && row.time >= time.startMillis()
+                  && row.time < time.endMillis())
           .filter(filter);
     }
 
@@ -467,9 +464,8 @@ class AmountsModelTest {
       long value =
           cluster
               .owner(range)
-              .deferred(
-                  engine ->
-                      engine.reads().count(UID, metric, time, Batches.bytes(key), Values.ABSENT));
+              .deferred(engine ->
+                  engine.reads().count(UID, metric, time, Batches.bytes(key), Values.ABSENT));
       assertThat(value)
           .as("%s of %s in %s", metric, key, time)
           .isEqualTo(expected(metric, time, row -> row.key.equals(key)));

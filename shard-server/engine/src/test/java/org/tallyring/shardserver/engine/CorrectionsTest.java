@@ -218,9 +218,8 @@ class CorrectionsTest {
       for (Interval time : List.of(ALL, Interval.window(WindowLevel.HOUR, NOON))) {
         assertThat(
                 Stream.of("spammer", "lamp", "desk")
-                    .map(
-                        key ->
-                            flushing.engine.reads().count(UID, metric.getName(), time, bytes(key))))
+                    .map(key ->
+                        flushing.engine.reads().count(UID, metric.getName(), time, bytes(key))))
             .as(metric.getName())
             .containsExactly(0L, 1L, 1L);
       }

@@ -278,11 +278,10 @@ class EventIdsInRangeTest {
             IdentifiedRow.of(
                 Batches.columns(Batches.batch().row("a", 1).row("bb", 1).eventId("x").accepted())))
         .singleElement()
-        .satisfies(
-            row -> {
-              assertThat(row.row()).isEqualTo(1);
-              assertThat(row.key().toStringUtf8()).isEqualTo("bb");
-              assertThat(row.id().bytes().toStringUtf8()).isEqualTo("x");
-            });
+        .satisfies(row -> {
+          assertThat(row.row()).isEqualTo(1);
+          assertThat(row.key().toStringUtf8()).isEqualTo("bb");
+          assertThat(row.id().bytes().toStringUtf8()).isEqualTo("x");
+        });
   }
 }

@@ -153,15 +153,14 @@ class EventsModelTest {
               Long.toString(definition.getRevision())));
       fired
           .keySet()
-          .removeIf(
-              cell ->
-                  cell.uid == definition.getUid()
-                      && (before == null
-                          || !definition.getRulesList().stream()
-                              .filter(rule -> rule.getName().equals(cell.rule))
-                              .allMatch(before.getRulesList()::contains)
-                          || definition.getRulesList().stream()
-                              .noneMatch(rule -> rule.getName().equals(cell.rule))));
+          .removeIf(cell ->
+              cell.uid == definition.getUid()
+                  && (before == null
+                      || !definition.getRulesList().stream()
+                          .filter(rule -> rule.getName().equals(cell.rule))
+                          .allMatch(before.getRulesList()::contains)
+                      || definition.getRulesList().stream()
+                          .noneMatch(rule -> rule.getName().equals(cell.rule))));
       defineSpans(definition, before == null ? List.of() : before.getRulesList(), after);
     }
 
@@ -170,13 +169,11 @@ class EventsModelTest {
       long uid = definition.getUid();
       firedAt
           .keySet()
-          .removeIf(
-              ruleKey ->
-                  ruleKey.uid == uid
-                      && definition.getRulesList().stream()
-                          .noneMatch(
-                              rule ->
-                                  rule.getName().equals(ruleKey.rule) && before.contains(rule)));
+          .removeIf(ruleKey ->
+              ruleKey.uid == uid
+                  && definition.getRulesList().stream()
+                      .noneMatch(
+                          rule -> rule.getName().equals(ruleKey.rule) && before.contains(rule)));
       for (ThresholdRule rule : definition.getRulesList()) {
         if (rule.getSpanMillis() == 0 || before.contains(rule) || !watermarks.containsKey(uid)) {
           continue;
@@ -347,12 +344,10 @@ class EventsModelTest {
                     Stream.of(earliest),
                     hits.getOrDefault(counted, List.of()).stream()
                         .flatMap(hit -> Stream.of(hit.timeMillis, hit.timeMillis + length)))
-                .filter(
-                    end ->
-                        end >= Math.max(time, earliest)
-                            && span(rule, end).endMillis()
-                                <= span(rule, watermarks.getOrDefault(counted.uid, time))
-                                    .endMillis())
+                .filter(end ->
+                    end >= Math.max(time, earliest)
+                        && span(rule, end).endMillis()
+                            <= span(rule, watermarks.getOrDefault(counted.uid, time)).endMillis())
                 .sorted()
                 .map(end -> span(rule, end))
                 .filter(

@@ -124,10 +124,8 @@ final class FilteredRulesTest {
 
   private static List<String> described(RangeEngine engine) {
     return fired(engine).stream()
-        .map(
-            event ->
-                event.getKey().toStringUtf8()
-                    + event.getThresholdExceeded().toBuilder().clearWhere())
+        .map(event ->
+            event.getKey().toStringUtf8() + event.getThresholdExceeded().toBuilder().clearWhere())
         .toList();
   }
 }

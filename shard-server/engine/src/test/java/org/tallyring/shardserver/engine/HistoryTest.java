@@ -154,10 +154,9 @@ class HistoryTest {
       FlushingEngine flushing, List<Row> counted, Interval interval, String key) {
     List<Row> rows =
         counted.stream()
-            .filter(
-                row ->
-                    row.timeMillis() >= interval.startMillis()
-                        && row.timeMillis() < interval.endMillis())
+            .filter(row ->
+                row.timeMillis() >= interval.startMillis()
+                    && row.timeMillis() < interval.endMillis())
             .toList();
     List<Row> ofKey = rows.stream().filter(row -> row.key().equals(key)).toList();
     List<Row> ofDevice =
@@ -271,12 +270,11 @@ class HistoryTest {
 
     flushing.files.setUnavailable(true);
 
-    assertThatThrownBy(
-            () ->
-                flushing
-                    .engine
-                    .reads()
-                    .count(UID, "clicks", Interval.window(WindowLevel.HOUR, NOON), bytes("lamp")))
+    assertThatThrownBy(() ->
+            flushing
+                .engine
+                .reads()
+                .count(UID, "clicks", Interval.window(WindowLevel.HOUR, NOON), bytes("lamp")))
         .isInstanceOf(HistoryException.class);
     assertThatThrownBy(() -> flushing.apply(Rows.entry(NOON + DAY, List.of(row))))
         .isInstanceOf(HistoryException.class);
@@ -542,11 +540,10 @@ class HistoryTest {
                 .sourcePositions(
                     Batches.UID, GetSourcePositionsRequest.newBuilder().setSource("log").build()))
         .singleElement()
-        .satisfies(
-            position -> {
-              List<Long> all = new ArrayList<>(position.getRestoredPositionsList());
-              all.add(position.getPosition());
-              assertThat(all).contains(10L, 11L);
-            });
+        .satisfies(position -> {
+          List<Long> all = new ArrayList<>(position.getRestoredPositionsList());
+          all.add(position.getPosition());
+          assertThat(all).contains(10L, 11L);
+        });
   }
 }

@@ -88,10 +88,9 @@ final class LabelledUsersTest {
       assertThat(found.unknown()).isZero();
       assertThat(found.counts()).containsOnlyKeys(users.keySet());
       // Five standard errors of 256 registers.
-      users.forEach(
-          (country, exact) ->
-              assertThat(found.counts().get(country))
-                  .isCloseTo(exact.size(), Percentage.withPercentage(33)));
+      users.forEach((country, exact) ->
+          assertThat(found.counts().get(country))
+              .isCloseTo(exact.size(), Percentage.withPercentage(33)));
       assertThat(Scans.of(flushing.engine).best(UID, "people", time, Map.of("device", "d1"), 9))
           .isEqualTo(Scans.of(plain).best(UID, "people", time, Map.of("device", "d1"), 9));
     }

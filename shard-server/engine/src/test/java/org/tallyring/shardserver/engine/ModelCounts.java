@@ -88,11 +88,9 @@ final class ModelCounts {
     LongStream deltas =
         counted.stream()
             .filter(hit -> hit.metric.equals(metric) && hit.key.equals(key) && filter.test(hit))
-            .filter(
-                hit ->
-                    time.level() == WindowLevel.ALL
-                        || (hit.timeMillis >= time.startMillis()
-                            && hit.timeMillis < time.endMillis()))
+            .filter(hit ->
+                time.level() == WindowLevel.ALL
+                    || (hit.timeMillis >= time.startMillis() && hit.timeMillis < time.endMillis()))
             .mapToLong(hit -> hit.delta);
     return ofUsers ? deltas.distinct().count() : deltas.sum();
   }

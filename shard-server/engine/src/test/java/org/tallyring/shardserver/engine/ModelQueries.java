@@ -296,13 +296,12 @@ final class ModelQueries {
     Map<ByteString, Long> before = model.sum(uid, metric, growth.baseline());
     Map<ByteString, Long> counts = model.sum(uid, metric, now);
     Map<ByteString, Long> scores = new HashMap<>();
-    counts.forEach(
-        (key, x) -> {
-          long score = growth.scoreMicros(x, before.getOrDefault(key, 0L));
-          if (x >= growth.minCount() && score > 0) {
-            scores.put(key, score);
-          }
-        });
+    counts.forEach((key, x) -> {
+      long score = growth.scoreMicros(x, before.getOrDefault(key, 0L));
+      if (x >= growth.minCount() && score > 0) {
+        scores.put(key, score);
+      }
+    });
 
     Top found = Scans.of(engine).growing(uid, metric, now, growth, K);
 
@@ -320,15 +319,11 @@ final class ModelQueries {
     AcceptedBatch candidate = history.candidate();
     List<Integer> contradictions =
         IdentifiedRow.of(Batches.columns(candidate)).stream()
-            .filter(
-                row ->
-                    engine
-                        .dryRun()
-                        .conflicts(
-                            candidate.getNamespaceUid(),
-                            row,
-                            candidate.getAcceptedAtMillis(),
-                            null))
+            .filter(row ->
+                engine
+                    .dryRun()
+                    .conflicts(
+                        candidate.getNamespaceUid(), row, candidate.getAcceptedAtMillis(), null))
             .map(IdentifiedRow::row)
             .toList();
     assertThat(contradictions).isEqualTo(model.contradictions(candidate));

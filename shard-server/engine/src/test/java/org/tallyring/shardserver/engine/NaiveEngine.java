@@ -389,11 +389,10 @@ public final class NaiveEngine {
             fitting.put(window, Math.addExact(count, row.delta));
           }
         }
-        fitting.forEach(
-            (window, sum) ->
-                sums.computeIfAbsent(
-                        window, unused -> new HashMap<>(counts.getOrDefault(window, Map.of())))
-                    .put(row.key, sum));
+        fitting.forEach((window, sum) ->
+            sums.computeIfAbsent(
+                    window, unused -> new HashMap<>(counts.getOrDefault(window, Map.of())))
+                .put(row.key, sum));
       } catch (ArithmeticException overflow) {
         rejected.add(row.number);
       }
@@ -506,14 +505,13 @@ public final class NaiveEngine {
   /** A metric's numbers of non-zero counts: for all time, and in all buckets. */
   long[] entries(long uid, String metric) {
     long[] entries = new long[2];
-    counts.forEach(
-        (window, bucket) -> {
-          if (window.namespaceUid() == uid && window.metric().equals(metric)) {
-            long size = bucket.values().stream().filter(count -> count != 0).count();
-            entries[0] += window.level() == WindowLevel.ALL ? size : 0;
-            entries[1] += size;
-          }
-        });
+    counts.forEach((window, bucket) -> {
+      if (window.namespaceUid() == uid && window.metric().equals(metric)) {
+        long size = bucket.values().stream().filter(count -> count != 0).count();
+        entries[0] += window.level() == WindowLevel.ALL ? size : 0;
+        entries[1] += size;
+      }
+    });
     return entries;
   }
 
@@ -610,23 +608,20 @@ public final class NaiveEngine {
     Map<WindowKey, Ranking> open = new HashMap<>();
     counts
         .keySet()
-        .forEach(
-            window -> {
-              if (window.level().isWindow()
-                  && window.level().start(nowMillis) == window.startMillis()) {
-                open.put(window, ranking(window, Integer.MAX_VALUE));
-              }
-            });
+        .forEach(window -> {
+          if (window.level().isWindow()
+              && window.level().start(nowMillis) == window.startMillis()) {
+            open.put(window, ranking(window, Integer.MAX_VALUE));
+          }
+        });
     return open;
   }
 
   List<PublishedRankings.LateCorrections> lateCorrections() {
     List<PublishedRankings.LateCorrections> all = new ArrayList<>();
-    lateCorrections.forEach(
-        (uid, byMetric) ->
-            byMetric.forEach(
-                (metric, batches) ->
-                    all.add(new PublishedRankings.LateCorrections(uid, metric, batches))));
+    lateCorrections.forEach((uid, byMetric) ->
+        byMetric.forEach((metric, batches) ->
+            all.add(new PublishedRankings.LateCorrections(uid, metric, batches))));
     return all;
   }
 }

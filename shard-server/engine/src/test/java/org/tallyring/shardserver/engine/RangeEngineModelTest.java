@@ -109,13 +109,12 @@ class RangeEngineModelTest {
   private static void assertPublishesEveryTopKeyAtOrAboveTheFloor(
       RangeEngine engine, ModelHistory history, Map<WindowKey, Ranking> best) {
     Map<WindowKey, Long> floors = new HashMap<>();
-    best.forEach(
-        (window, ranking) -> {
-          if (ranking.size() > 0 && history.random.nextInt(3) > 0) {
-            long count = ranking.count(history.random.nextInt(ranking.size()));
-            floors.put(window, Math.max(1, count + history.random.nextInt(3) - 1));
-          }
-        });
+    best.forEach((window, ranking) -> {
+      if (ranking.size() > 0 && history.random.nextInt(3) > 0) {
+        long count = ranking.count(history.random.nextInt(ranking.size()));
+        floors.put(window, Math.max(1, count + history.random.nextInt(3) - 1));
+      }
+    });
     PublishedRankings published =
         engine.reads().publish(history.nowMillis, K, new RankingFloors(floors));
     assertThat(published.rankings()).hasSize(best.size());

@@ -215,10 +215,9 @@ final class RankingsByStrategyTest {
         long error =
             found.ranking().quality().maxError() + fixture.quality(ranked, interval).maxError();
         rows(found.ranking())
-            .forEach(
-                row ->
-                    assertThat(fixture.count(ranked, interval, row.getKey().toStringUtf8()))
-                        .isBetween(row.getValue() - error, row.getValue() + error));
+            .forEach(row ->
+                assertThat(fixture.count(ranked, interval, row.getKey().toStringUtf8()))
+                    .isBetween(row.getValue() - error, row.getValue() + error));
       }
       int others = criterion.score().isEmpty() ? 0 : 1;
       for (int i = 0; i < found.ranking().size(); i++) {
@@ -291,11 +290,10 @@ final class RankingsByStrategyTest {
       Map<String, Long> scores = new HashMap<>();
       fixture
           .counts(metric, current)
-          .forEach(
-              (key, count) -> {
-                long score = growth.scoreMicros(count, before(fixture, definition, baseline, key));
-                scores.put(key, count >= 1 ? Math.max(0, score) : 0);
-              });
+          .forEach((key, count) -> {
+            long score = growth.scoreMicros(count, before(fixture, definition, baseline, key));
+            scores.put(key, count >= 1 ? Math.max(0, score) : 0);
+          });
       assertThat(rows(found.ranking())).isEqualTo(sorted(scores));
       assertThat(found.ranking().quality())
           .isEqualTo(fixture.quality(metric, current).or(fixture.quality(metric, baseline)));

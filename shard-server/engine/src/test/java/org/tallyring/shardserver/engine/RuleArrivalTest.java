@@ -126,12 +126,11 @@ class RuleArrivalTest {
   void limitsFireForTheSameKeysInAnyOrder(@ForAll long seed, @ForAll boolean slides) {
     Random random = new Random(seed);
     List<Hit> hits =
-        Stream.generate(
-                () ->
-                    new Hit(
-                        "k" + random.nextInt(20),
-                        random.nextInt(1, 4),
-                        NOON - HOUR + random.nextLong(-20 * MINUTE, 20 * MINUTE)))
+        Stream.generate(() ->
+                new Hit(
+                    "k" + random.nextInt(20),
+                    random.nextInt(1, 4),
+                    NOON - HOUR + random.nextLong(-20 * MINUTE, 20 * MINUTE)))
             .limit(200)
             .toList();
     long bucket = slides ? 1 : MINUTE;
@@ -169,12 +168,11 @@ class RuleArrivalTest {
 
     assertThat(
             alerts.stream()
-                .map(
-                    event ->
-                        event.getKey().toStringUtf8()
-                            + (event.getThresholdExceeded().getRule().equals("span")
-                                ? ""
-                                : " " + event.getThresholdExceeded().getStartMillis() / HOUR))
+                .map(event ->
+                    event.getKey().toStringUtf8()
+                        + (event.getThresholdExceeded().getRule().equals("span")
+                            ? ""
+                            : " " + event.getThresholdExceeded().getStartMillis() / HOUR))
                 .collect(Collectors.toSet()))
         .isEqualTo(expected);
   }

@@ -153,11 +153,10 @@ class SpanThresholdsTest {
                 .events(new EventQuery(0, 0, "", EnumSet.allOf(EventKind.class), 0, 99))
                 .events())
         .last()
-        .satisfies(
-            event -> {
-              assertThat(event.getThresholdExceeded().getStartMillis()).isEqualTo(NOON + 1_500);
-              assertThat(event.getThresholdExceeded().getEndMillis()).isEqualTo(NOON + 3_000);
-            });
+        .satisfies(event -> {
+          assertThat(event.getThresholdExceeded().getStartMillis()).isEqualTo(NOON + 1_500);
+          assertThat(event.getThresholdExceeded().getEndMillis()).isEqualTo(NOON + 3_000);
+        });
   }
 
   @Test

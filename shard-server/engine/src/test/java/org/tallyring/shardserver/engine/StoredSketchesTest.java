@@ -242,11 +242,10 @@ final class StoredSketchesTest {
     for (Interval time :
         List.of(EARLIER, new Interval(WindowLevel.HOUR, EARLIER.startMillis(), NOON + HOUR))) {
       List<Long> counts =
-          owner.deferred(
-              engine ->
-                  keys.stream()
-                      .map(key -> engine.reads().count(UID, "users", time, Batches.bytes(key)))
-                      .toList());
+          owner.deferred(engine ->
+              keys.stream()
+                  .map(key -> engine.reads().count(UID, "users", time, Batches.bytes(key)))
+                  .toList());
       assertThat(counts).containsOnly(2L);
     }
     assertThat(reads[0]).isLessThan(200);

@@ -124,11 +124,10 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
 
   @Override
   public void listen(Consumer<ClusterView> listener) {
-    executor.execute(
-        () -> {
-          listeners.add(listener);
-          Listeners.call(listener, view);
-        });
+    executor.execute(() -> {
+      listeners.add(listener);
+      Listeners.call(listener, view);
+    });
   }
 
   private synchronized void changed(String path, Optional<ChildData> node) {
@@ -173,11 +172,10 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   }
 
   private void publish(Map<String, Optional<ChildData>> changes) {
-    changes.forEach(
-        (path, node) -> {
-          node.ifPresent(guard::observe);
-          decoder.update(path, node.orElse(null));
-        });
+    changes.forEach((path, node) -> {
+      node.ifPresent(guard::observe);
+      decoder.update(path, node.orElse(null));
+    });
     ClusterView next = decoder.view(this::addUnconfirmed);
     if (!next.equals(view)) {
       view = next;
@@ -200,18 +198,16 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     try {
       client
           .checkExists()
-          .inBackground(
-              (ignored, event) -> {
-                if (event.getResultCode() == Code.NONODE.intValue()) {
-                  executor.execute(
-                      () -> {
-                        confirmedGone.add(id);
-                        publish();
-                      });
-                } else {
-                  schedulePublish(RECHECK_MILLIS);
-                }
-              })
+          .inBackground((ignored, event) -> {
+            if (event.getResultCode() == Code.NONODE.intValue()) {
+              executor.execute(() -> {
+                confirmedGone.add(id);
+                publish();
+              });
+            } else {
+              schedulePublish(RECHECK_MILLIS);
+            }
+          })
           .forPath(paths.member(id));
     } catch (Exception e) {
       log.debug("Cannot look up member {}; retrying.", id, e);

@@ -75,9 +75,8 @@ public final class CuratorCoordination implements Coordination {
         CuratorFrameworkFactory.builder()
             .authorization(access.logins())
             .aclProvider(access)
-            .zookeeperFactory(
-                (servers, timeout, watcher, readOnly) ->
-                    handle = ServerSelector.connect(servers, timeout, watcher, limits))
+            .zookeeperFactory((servers, timeout, watcher, readOnly) ->
+                handle = ServerSelector.connect(servers, timeout, watcher, limits))
             .connectString(settings.connectString())
             .sessionTimeoutMs(settings.sessionTimeoutMillis())
             .connectionTimeoutMs(settings.sessionTimeoutMillis())

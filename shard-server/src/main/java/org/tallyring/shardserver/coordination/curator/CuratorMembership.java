@@ -100,12 +100,11 @@ final class CuratorMembership implements Membership, AutoCloseable {
       return;
     }
     try {
-      executor.execute(
-          () -> {
-            if (replaceSelf(member)) {
-              restore();
-            }
-          });
+      executor.execute(() -> {
+        if (replaceSelf(member)) {
+          restore();
+        }
+      });
     } catch (RejectedExecutionException e) {
       log.debug("Membership is closed; the registration expires with the ZooKeeper session.");
     }

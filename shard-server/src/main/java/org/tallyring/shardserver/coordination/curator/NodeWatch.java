@@ -158,15 +158,14 @@ final class NodeWatch implements AutoCloseable {
     try {
       request
           .get()
-          .inBackground(
-              (ignored, event) -> {
-                Code code = Code.get(event.getResultCode());
-                if (code == Code.OK || code == Code.NONODE) {
-                  done.accept(event);
-                } else {
-                  log.warn("Cannot read {}: {}; retrying after the next reconnect.", path, code);
-                }
-              })
+          .inBackground((ignored, event) -> {
+            Code code = Code.get(event.getResultCode());
+            if (code == Code.OK || code == Code.NONODE) {
+              done.accept(event);
+            } else {
+              log.warn("Cannot read {}: {}; retrying after the next reconnect.", path, code);
+            }
+          })
           .forPath(path);
     } catch (Exception e) {
       log.debug("The client is closed; not reading {}.", path, e);

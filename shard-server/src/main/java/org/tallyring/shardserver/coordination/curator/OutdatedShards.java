@@ -40,12 +40,11 @@ final class OutdatedShards {
     }
     log.info("Waiting for the ZooKeeper sessions of the outdated shards {} to expire", outdated);
     CountDownLatch gone = new CountDownLatch(1);
-    watch.listen(
-        view -> {
-          if (tooOld(view).isEmpty()) {
-            gone.countDown();
-          }
-        });
+    watch.listen(view -> {
+      if (tooOld(view).isEmpty()) {
+        gone.countDown();
+      }
+    });
     if (!gone.await(2 * sessionTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException(
           "cannot join the cluster: the live shards "

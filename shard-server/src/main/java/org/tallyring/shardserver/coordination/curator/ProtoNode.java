@@ -69,28 +69,25 @@ record ProtoNode<T extends Message>(ProtoNodes nodes, String path, T absent)
       int expectedVersion, Predicate<T> expected, IntFunction<List<Op>> operations) {
     return nodes
         .version(Paths.parent(path))
-        .thenCompose(
-            deletions ->
-                read()
-                    .thenCompose(
-                        stored -> {
-                          if (expectedVersion == Versioned.ABSENT
-                              || stored.version() != expectedVersion
-                              || !expected.test(stored.value())) {
-                            throw ProtoNodes.conflict(path, expectedVersion);
-                          }
-                          return nodes.transact(path, operations.apply(deletions));
-                        }))
-        .thenCompose(
-            failedIndex -> {
-              if (failedIndex == 0) {
-                // This node or a sibling was deleted: check again.
-                return change(expectedVersion, expected, operations);
-              }
-              if (failedIndex > 0) {
-                throw ProtoNodes.conflict(path, expectedVersion);
-              }
-              return CompletableFuture.<Void>completedFuture(null);
-            });
+        .thenCompose(deletions ->
+            read()
+                .thenCompose(stored -> {
+                  if (expectedVersion == Versioned.ABSENT
+                      || stored.version() != expectedVersion
+                      || !expected.test(stored.value())) {
+                    throw ProtoNodes.conflict(path, expectedVersion);
+                  }
+                  return nodes.transact(path, operations.apply(deletions));
+                }))
+        .thenCompose(failedIndex -> {
+          if (failedIndex == 0) {
+            // This node or a sibling was deleted: check again.
+            return change(expectedVersion, expected, operations);
+          }
+          if (failedIndex > 0) {
+            throw ProtoNodes.conflict(path, expectedVersion);
+          }
+          return CompletableFuture.<Void>completedFuture(null);
+        });
   }
 }

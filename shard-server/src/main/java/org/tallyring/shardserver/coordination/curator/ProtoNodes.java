@@ -66,13 +66,12 @@ final class ProtoNodes implements AutoCloseable {
   /** Reads the values of all children of a node, none of which is ever deleted. */
   <T extends Message> CompletableFuture<List<T>> readChildren(String path, T absent) {
     return children(path)
-        .thenCompose(
-            names -> {
-              List<CompletableFuture<Versioned<T>>> reads =
-                  names.stream().map(name -> read(path + "/" + name, absent)).toList();
-              return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
-                  .thenApply(done -> reads.stream().map(read -> read.join().value()).toList());
-            });
+        .thenCompose(names -> {
+          List<CompletableFuture<Versioned<T>>> reads =
+              names.stream().map(name -> read(path + "/" + name, absent)).toList();
+          return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+              .thenApply(done -> reads.stream().map(read -> read.join().value()).toList());
+        });
   }
 
   private interface Request {
@@ -305,11 +304,10 @@ final class ProtoNodes implements AutoCloseable {
 
   private void finish(CompletableFuture<?> future, Runnable completion) {
     try {
-      executor.execute(
-          () -> {
-            pending.remove(future);
-            completion.run();
-          });
+      executor.execute(() -> {
+        pending.remove(future);
+        completion.run();
+      });
     } catch (RejectedExecutionException e) {
       // Closed: the executor runs nothing more, so any thread may complete the future.
       pending.remove(future);

@@ -91,15 +91,14 @@ public final class ServerProbe {
     if (recent != null) {
       return recent.copy();
     }
-    THREADS.execute(
-        () -> {
-          long start = System.nanoTime();
-          result.complete(send(server));
-          long backoff = LOCAL.isEmpty() ? 2 * (System.nanoTime() - start) : MAX_REUSE_NANOS;
-          LockSupport.parkNanos(
-              Math.min(MAX_REUSE_NANOS, MIN_REUSE_NANOS + (result.join().serves() ? 0 : backoff)));
-          RECENT.remove(server);
-        });
+    THREADS.execute(() -> {
+      long start = System.nanoTime();
+      result.complete(send(server));
+      long backoff = LOCAL.isEmpty() ? 2 * (System.nanoTime() - start) : MAX_REUSE_NANOS;
+      LockSupport.parkNanos(
+          Math.min(MAX_REUSE_NANOS, MIN_REUSE_NANOS + (result.join().serves() ? 0 : backoff)));
+      RECENT.remove(server);
+    });
     return result.copy();
   }
 

@@ -141,18 +141,17 @@ public final class ServerSelector implements HostProvider {
     if (size() == 1) {
       return;
     }
-    THREADS.execute(
-        () -> {
-          while (alive.getAsBoolean()) {
-            try {
-              leaveIfSilent(session);
-            } catch (IOException | InterruptedException | RuntimeException e) {
-              log.debug("Cannot check the ZooKeeper connection", e);
-            }
-            long interval = MILLISECONDS.toNanos(HEARTBEAT_MILLIS);
-            LockSupport.parkNanos(interval - Math.floorMod(System.nanoTime(), interval));
-          }
-        });
+    THREADS.execute(() -> {
+      while (alive.getAsBoolean()) {
+        try {
+          leaveIfSilent(session);
+        } catch (IOException | InterruptedException | RuntimeException e) {
+          log.debug("Cannot check the ZooKeeper connection", e);
+        }
+        long interval = MILLISECONDS.toNanos(HEARTBEAT_MILLIS);
+        LockSupport.parkNanos(interval - Math.floorMod(System.nanoTime(), interval));
+      }
+    });
   }
 
   private void leaveIfSilent(ZooKeeper session) throws IOException, InterruptedException {
@@ -265,14 +264,11 @@ public final class ServerSelector implements HostProvider {
     // A shorter list may name a load balancer, and a shared probe may predate the connection.
     if (server != null && size() == 3) {
       role =
-          Suppliers.memoize(
-              () ->
-                  ServerProbe.ofLocal(server)
-                      .map(CompletableFuture::completedFuture)
-                      .orElseGet(
-                          () ->
-                              CompletableFuture.supplyAsync(
-                                  () -> ServerProbe.send(server), THREADS)));
+          Suppliers.memoize(() ->
+              ServerProbe.ofLocal(server)
+                  .map(CompletableFuture::completedFuture)
+                  .orElseGet(() ->
+                      CompletableFuture.supplyAsync(() -> ServerProbe.send(server), THREADS)));
     }
   }
 

@@ -124,26 +124,24 @@ final class TreeAccess implements ACLProvider {
     try {
       client
           .getACL()
-          .inBackground(
-              (unused, event) -> {
-                if (succeeded(event) && !restrictedAcl.equals(event.getACLList())) {
-                  client
-                      .setACL()
-                      .withACL(restrictedAcl)
-                      .inBackground((same, set) -> succeeded(set))
-                      .forPath(path);
-                }
-              })
+          .inBackground((unused, event) -> {
+            if (succeeded(event) && !restrictedAcl.equals(event.getACLList())) {
+              client
+                  .setACL()
+                  .withACL(restrictedAcl)
+                  .inBackground((same, set) -> succeeded(set))
+                  .forPath(path);
+            }
+          })
           .forPath(path);
       client
           .getChildren()
-          .inBackground(
-              (unused, event) -> {
-                if (succeeded(event)) {
-                  event.getChildren().forEach(child -> unvisited.add(path + "/" + child));
-                }
-                restrict(client, unvisited);
-              })
+          .inBackground((unused, event) -> {
+            if (succeeded(event)) {
+              event.getChildren().forEach(child -> unvisited.add(path + "/" + child));
+            }
+            restrict(client, unvisited);
+          })
           .forPath(path);
     } catch (Exception e) {
       mayHaveOpenNodes = true;

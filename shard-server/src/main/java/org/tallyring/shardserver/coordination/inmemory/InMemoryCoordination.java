@@ -228,11 +228,10 @@ public final class InMemoryCoordination
 
   @Override
   public void listen(Consumer<ClusterView> listener) {
-    dispatch(
-        () -> {
-          viewListeners.add(listener);
-          Listeners.call(listener, view);
-        });
+    dispatch(() -> {
+      viewListeners.add(listener);
+      Listeners.call(listener, view);
+    });
   }
 
   @Override
@@ -287,27 +286,25 @@ public final class InMemoryCoordination
       @Override
       public CompletableFuture<Versioned<NamespaceDefinition>> compareAndSet(
           int expectedVersion, NamespaceDefinition definition) {
-        return request(
-            () ->
-                cluster
-                    .namespaces()
-                    .compareAndSet(
-                        definition.getName(),
-                        expectedVersion,
-                        stored -> NamespaceStore.follows(stored, definition),
-                        definition));
+        return request(() ->
+            cluster
+                .namespaces()
+                .compareAndSet(
+                    definition.getName(),
+                    expectedVersion,
+                    stored -> NamespaceStore.follows(stored, definition),
+                    definition));
       }
 
       @Override
       public CompletableFuture<Void> delete(Versioned<NamespaceDefinition> stored) {
-        return request(
-            () ->
-                cluster
-                    .namespaces()
-                    .delete(
-                        stored.value().getName(),
-                        stored.version(),
-                        current -> current.getUid() == stored.value().getUid()));
+        return request(() ->
+            cluster
+                .namespaces()
+                .delete(
+                    stored.value().getName(),
+                    stored.version(),
+                    current -> current.getUid() == stored.value().getUid()));
       }
     };
   }
@@ -351,10 +348,8 @@ public final class InMemoryCoordination
 
       @Override
       public CompletableFuture<List<RangeDeliveries>> all() {
-        return request(
-            () ->
-                CompletableFuture.completedFuture(
-                    List.copyOf(cluster.deliveries().all().values())));
+        return request(() ->
+            CompletableFuture.completedFuture(List.copyOf(cluster.deliveries().all().values())));
       }
 
       @Override
@@ -370,10 +365,9 @@ public final class InMemoryCoordination
     return new SnapshotStore() {
       @Override
       public CompletableFuture<List<String>> names() {
-        return request(
-            () ->
-                CompletableFuture.completedFuture(
-                    cluster.snapshots().all().keySet().stream().sorted().toList()));
+        return request(() ->
+            CompletableFuture.completedFuture(
+                cluster.snapshots().all().keySet().stream().sorted().toList()));
       }
 
       @Override
@@ -384,27 +378,25 @@ public final class InMemoryCoordination
       @Override
       public CompletableFuture<Versioned<NamedSnapshot>> compareAndSet(
           Versioned<NamedSnapshot> stored, NamedSnapshot snapshot) {
-        return request(
-            () ->
-                cluster
-                    .snapshots()
-                    .compareAndSet(
-                        snapshot.getName(),
-                        stored.version(),
-                        current -> current.getId() == stored.value().getId(),
-                        snapshot));
+        return request(() ->
+            cluster
+                .snapshots()
+                .compareAndSet(
+                    snapshot.getName(),
+                    stored.version(),
+                    current -> current.getId() == stored.value().getId(),
+                    snapshot));
       }
 
       @Override
       public CompletableFuture<Void> delete(Versioned<NamedSnapshot> stored) {
-        return request(
-            () ->
-                cluster
-                    .snapshots()
-                    .delete(
-                        stored.value().getName(),
-                        stored.version(),
-                        current -> current.getId() == stored.value().getId()));
+        return request(() ->
+            cluster
+                .snapshots()
+                .delete(
+                    stored.value().getName(),
+                    stored.version(),
+                    current -> current.getId() == stored.value().getId()));
       }
     };
   }
@@ -456,22 +448,21 @@ public final class InMemoryCoordination
             ? call.get()
             : CompletableFuture.failedFuture(new CoordinationException("out of touch"));
     CompletableFuture<T> response = new CompletableFuture<>();
-    outcome.whenComplete(
-        (value, failure) -> {
-          Runnable completion =
-              () -> {
-                if (failure == null) {
-                  response.complete(value);
-                } else {
-                  response.completeExceptionally(failure);
-                }
-              };
-          try {
-            executor.execute(completion);
-          } catch (RejectedExecutionException e) {
-            completion.run();
-          }
-        });
+    outcome.whenComplete((value, failure) -> {
+      Runnable completion =
+          () -> {
+            if (failure == null) {
+              response.complete(value);
+            } else {
+              response.completeExceptionally(failure);
+            }
+          };
+      try {
+        executor.execute(completion);
+      } catch (RejectedExecutionException e) {
+        completion.run();
+      }
+    });
     return response;
   }
 

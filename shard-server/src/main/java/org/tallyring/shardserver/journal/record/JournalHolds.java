@@ -50,16 +50,14 @@ public final class JournalHolds {
     RangeRecord.Builder changed = range.toBuilder();
     range
         .getHoldsMap()
-        .forEach(
-            (archive, hold) -> {
-              if (nowMillis - hold.getSinceMillis()
-                  >= hold.getRetentionMillis() + REPORTED_MILLIS) {
-                changed.removeHolds(archive);
-              } else if (lag(range, hold, nowMillis) >= 1) {
-                changed.putHolds(
-                    archive, hold.toBuilder().setSegment(NO_SEGMENT).setLapsed(true).build());
-              }
-            });
+        .forEach((archive, hold) -> {
+          if (nowMillis - hold.getSinceMillis() >= hold.getRetentionMillis() + REPORTED_MILLIS) {
+            changed.removeHolds(archive);
+          } else if (lag(range, hold, nowMillis) >= 1) {
+            changed.putHolds(
+                archive, hold.toBuilder().setSegment(NO_SEGMENT).setLapsed(true).build());
+          }
+        });
     return changed.build();
   }
 
@@ -70,21 +68,20 @@ public final class JournalHolds {
     for (RangeRecord range : ranges) {
       range
           .getHoldsMap()
-          .forEach(
-              (archive, hold) -> {
-                double used = used(range, hold, nowMillis);
-                if (used >= most.merge(archive, used, Math::max)) {
-                  holds.put(
-                      archive,
-                      ArchiveHold.newBuilder()
-                          .setArchive(archive)
-                          .setNamespace(hold.getNamespace())
-                          .setSinceMillis(hold.getSinceMillis())
-                          .setRetentionMillis(hold.getRetentionMillis())
-                          .setLapsed(used >= 1)
-                          .build());
-                }
-              });
+          .forEach((archive, hold) -> {
+            double used = used(range, hold, nowMillis);
+            if (used >= most.merge(archive, used, Math::max)) {
+              holds.put(
+                  archive,
+                  ArchiveHold.newBuilder()
+                      .setArchive(archive)
+                      .setNamespace(hold.getNamespace())
+                      .setSinceMillis(hold.getSinceMillis())
+                      .setRetentionMillis(hold.getRetentionMillis())
+                      .setLapsed(used >= 1)
+                      .build());
+            }
+          });
     }
     return ListHoldsResponse.newBuilder().addAllHolds(holds.values()).build();
   }

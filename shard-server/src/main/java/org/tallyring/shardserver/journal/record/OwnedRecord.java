@@ -66,17 +66,16 @@ public final class OwnedRecord {
       UnaryOperator<RangeRecord> change) {
     return store
         .read(rangeId)
-        .thenCompose(
-            base -> {
-              RangeRecord stored = base.value();
-              if (stored.getEpoch() > knownEpoch && !stored.getOwner().equals(owner)) {
-                throw JournalLostException.fenced(
-                    "Range %d: %s has taken it since epoch %d"
-                        .formatted(rangeId, stored.getOwner(), knownEpoch),
-                    null);
-              }
-              return claim(store, rangeId, owner, change, base, 1);
-            });
+        .thenCompose(base -> {
+          RangeRecord stored = base.value();
+          if (stored.getEpoch() > knownEpoch && !stored.getOwner().equals(owner)) {
+            throw JournalLostException.fenced(
+                "Range %d: %s has taken it since epoch %d"
+                    .formatted(rangeId, stored.getOwner(), knownEpoch),
+                null);
+          }
+          return claim(store, rangeId, owner, change, base, 1);
+        });
   }
 
   private static CompletableFuture<OwnedRecord> claim(
@@ -96,23 +95,20 @@ public final class OwnedRecord {
     return store
         .compareAndSet(rangeId, base.version(), wanted)
         .thenApply(claimed -> new OwnedRecord(store, rangeId, claimed))
-        .exceptionallyCompose(
-            failure -> {
-              if (!(Errors.unwrap(failure) instanceof ConflictException)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              return store
-                  .read(rangeId)
-                  .thenCompose(
-                      stored -> {
-                        boolean taken = stored.value().getEpoch() != base.value().getEpoch();
-                        if (taken || attempt == CLAIM_ATTEMPTS) {
-                          return CompletableFuture.failedFuture(
-                              lost(rangeId, wanted, stored, failure));
-                        }
-                        return claim(store, rangeId, owner, change, stored, attempt + 1);
-                      });
-            });
+        .exceptionallyCompose(failure -> {
+          if (!(Errors.unwrap(failure) instanceof ConflictException)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          return store
+              .read(rangeId)
+              .thenCompose(stored -> {
+                boolean taken = stored.value().getEpoch() != base.value().getEpoch();
+                if (taken || attempt == CLAIM_ATTEMPTS) {
+                  return CompletableFuture.failedFuture(lost(rangeId, wanted, stored, failure));
+                }
+                return claim(store, rangeId, owner, change, stored, attempt + 1);
+              });
+        });
   }
 
   /** The epoch of the claim. */
@@ -148,21 +144,18 @@ public final class OwnedRecord {
     return store
         .compareAndSet(rangeId, base.version(), wanted)
         .thenApply(this::adopt)
-        .exceptionallyCompose(
-            failure ->
-                store
-                    .read(rangeId)
-                    .thenCompose(
-                        stored -> {
-                          if (stored.value().getEpoch() != epoch) {
-                            return CompletableFuture.failedFuture(
-                                lost(rangeId, wanted, stored, failure));
-                          }
-                          adopt(stored);
-                          return attempt == CHANGE_ATTEMPTS
-                              ? CompletableFuture.failedFuture(failure)
-                              : apply(stored, change, attempt + 1);
-                        }));
+        .exceptionallyCompose(failure ->
+            store
+                .read(rangeId)
+                .thenCompose(stored -> {
+                  if (stored.value().getEpoch() != epoch) {
+                    return CompletableFuture.failedFuture(lost(rangeId, wanted, stored, failure));
+                  }
+                  adopt(stored);
+                  return attempt == CHANGE_ATTEMPTS
+                      ? CompletableFuture.failedFuture(failure)
+                      : apply(stored, change, attempt + 1);
+                }));
   }
 
   private RangeRecord adopt(Versioned<RangeRecord> stored) {

@@ -168,14 +168,13 @@ public final class GroupAppend {
     Runnable renewLease = lease.beginProof();
     journal
         .append(EntryBytes.of(appended.entry))
-        .whenComplete(
-            (position, failure) -> {
-              if (failure == null) {
-                meters.appended(started);
-                renewLease.run();
-              }
-              loop.execute(() -> completed(appended, position, failure));
-            });
+        .whenComplete((position, failure) -> {
+          if (failure == null) {
+            meters.appended(started);
+            renewLease.run();
+          }
+          loop.execute(() -> completed(appended, position, failure));
+        });
   }
 
   private void completed(

@@ -145,12 +145,10 @@ final class PrefetchQueue {
     write.reading = true;
     var unused =
         CompletableFuture.runAsync(write.prefetch::run, reader)
-            .whenComplete(
-                (done, failure) ->
-                    loop.execute(
-                        () -> {
-                          write.reading = false;
-                          advance();
-                        }));
+            .whenComplete((done, failure) ->
+                loop.execute(() -> {
+                  write.reading = false;
+                  advance();
+                }));
   }
 }

@@ -85,11 +85,10 @@ final class RangeClock {
     returnsInFlight++;
     return enqueue
         .apply(JournalEntry.newBuilder().setTimeReturned(entry).build())
-        .whenComplete(
-            (applied, failure) -> {
-              if (--returnsInFlight == 0) {
-                returningToMillis = NOT_RETURNING;
-              }
-            });
+        .whenComplete((applied, failure) -> {
+          if (--returnsInFlight == 0) {
+            returningToMillis = NOT_RETURNING;
+          }
+        });
   }
 }

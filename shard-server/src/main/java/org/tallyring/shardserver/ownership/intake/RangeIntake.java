@@ -184,15 +184,14 @@ public final class RangeIntake implements WritePipeline {
                     JournalEntry.newBuilder()
                         .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
                         .build())
-                .exceptionally(
-                    failure -> {
-                      unapplied.merge(
-                          namespace.getUid(),
-                          namespace,
-                          BinaryOperator.maxBy(
-                              Comparator.comparingLong(NamespaceDefinition::getRevision)));
-                      return null;
-                    });
+                .exceptionally(failure -> {
+                  unapplied.merge(
+                      namespace.getUid(),
+                      namespace,
+                      BinaryOperator.maxBy(
+                          Comparator.comparingLong(NamespaceDefinition::getRevision)));
+                  return null;
+                });
       }
       admission.reportKeys(namespace);
     }
@@ -405,15 +404,14 @@ public final class RangeIntake implements WritePipeline {
       }
       var unused =
           enqueueUnstamped(control)
-              .whenComplete(
-                  (done, failure) -> {
-                    prefetch.release();
-                    if (failure == null) {
-                      applied.complete(null);
-                    } else {
-                      applied.completeExceptionally(failure);
-                    }
-                  });
+              .whenComplete((done, failure) -> {
+                prefetch.release();
+                if (failure == null) {
+                  applied.complete(null);
+                } else {
+                  applied.completeExceptionally(failure);
+                }
+              });
       return Attempt.DONE;
     }
 

@@ -111,14 +111,13 @@ public final class ReadLease {
     return proof
         .epochs()
         .thenCompose(epochs -> epochs.of(rangeId))
-        .thenApply(
-            current -> {
-              boolean unchanged = current == epoch;
-              if (unchanged) {
-                proven(proof.sentAt());
-              }
-              return unchanged;
-            });
+        .thenApply(current -> {
+          boolean unchanged = current == epoch;
+          if (unchanged) {
+            proven(proof.sentAt());
+          }
+          return unchanged;
+        });
   }
 
   private CompletableFuture<Boolean> renew(Proof proof) {

@@ -70,10 +70,8 @@ final class LimitMeters {
   void addTo(Scrape scrape) {
     aboveMaximum.forEach(
         (label, count) -> scrape.add(ABOVE_MAXIMUM, scrape.labels("namespace", label), count));
-    refused.forEach(
-        (key, count) ->
-            scrape.add(
-                REJECTED, scrape.labels("namespace", key.namespace, "limit", key.limit), count));
+    refused.forEach((key, count) ->
+        scrape.add(REJECTED, scrape.labels("namespace", key.namespace, "limit", key.limit), count));
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       String name = "tallyring_namespace_" + limit.text();
       Family maximum = new Family(name, "Limit of a namespace on " + limit.unit());

@@ -161,12 +161,11 @@ public final class MetricMeters implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
     Scrape scrape = new Scrape(shardId);
-    counted.forEach(
-        (id, counters) -> {
-          for (int i = 0; i < counters.length() && exported.exports(id.namespace); i++) {
-            scrape.add(COUNTERS.get(i).family, id.labels(scrape), counters.get(i));
-          }
-        });
+    counted.forEach((id, counters) -> {
+      for (int i = 0; i < counters.length() && exported.exports(id.namespace); i++) {
+        scrape.add(COUNTERS.get(i).family, id.labels(scrape), counters.get(i));
+      }
+    });
     scrape.add(KEYS, scrape.labels(), 0);
     reports.values().forEach(ofRanges -> ofRanges.forEach(report -> add(report, scrape)));
     limits.addTo(scrape);

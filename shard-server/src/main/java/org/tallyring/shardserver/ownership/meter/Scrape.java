@@ -53,9 +53,8 @@ final class Scrape {
   private static MetricSnapshot snapshot(Family family, Map<Labels, Double> series) {
     if (family.name.endsWith("_total")) {
       var counter = CounterSnapshot.builder().name(family.name.replace("_total", ""));
-      series.forEach(
-          (labels, value) ->
-              counter.dataPoint(new CounterDataPointSnapshot(value, labels, null, 0)));
+      series.forEach((labels, value) ->
+          counter.dataPoint(new CounterDataPointSnapshot(value, labels, null, 0)));
       return counter.help(family.help).build();
     }
     var gauge = GaugeSnapshot.builder().name(family.name);

@@ -158,13 +158,11 @@ public final class ShardMeters {
   /** Registers the gauges of standbys. */
   public void standbys(Supplier<Number> ready, Supplier<Number> pending, Supplier<Number> bytes) {
     Map.of("ready", ready, "pending", pending)
-        .forEach(
-            (state, count) ->
-                Gauge.builder("tallyring.standby.ranges", count)
-                    .description(
-                        "Ranges of other shards that this shard is a standby for, by state")
-                    .tags(shard.and("state", state))
-                    .register(registry));
+        .forEach((state, count) ->
+            Gauge.builder("tallyring.standby.ranges", count)
+                .description("Ranges of other shards that this shard is a standby for, by state")
+                .tags(shard.and("state", state))
+                .register(registry));
     Gauge.builder("tallyring.standby.bytes", bytes)
         .description("Heap used by the state of standbys")
         .tags(shard)
@@ -174,12 +172,11 @@ public final class ShardMeters {
   /** Wraps a submission so that its response is recorded before it is sent. */
   public Submission counting(Submission submission) {
     Timer.Sample started = begin();
-    return submission.replyingTo(
-        response -> {
-          countResponse(submission.batch(), response);
-          started.stop(Objects.requireNonNull(records.get(response.getOutcome())));
-          submission.reply().accept(response);
-        });
+    return submission.replyingTo(response -> {
+      countResponse(submission.batch(), response);
+      started.stop(Objects.requireNonNull(records.get(response.getOutcome())));
+      submission.reply().accept(response);
+    });
   }
 
   private void countResponse(ReceivedBatch batch, RecordStreamResponse response) {

@@ -55,11 +55,10 @@ public final class ChangeNotifier {
     Future<?> pending =
         timer.schedule(() -> next.complete(unpublished), longest.toNanos(), TimeUnit.NANOSECONDS);
     var unused =
-        next.thenRun(
-            () -> {
-              waiting.remove(next);
-              pending.cancel(false);
-            });
+        next.thenRun(() -> {
+          waiting.remove(next);
+          pending.cancel(false);
+        });
     return next;
   }
 

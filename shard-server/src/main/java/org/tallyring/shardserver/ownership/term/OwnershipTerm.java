@@ -279,12 +279,9 @@ public final class OwnershipTerm {
                 return closeJournal(opened.journal());
               }
               try {
-                handedOff.ifPresent(
-                    left ->
-                        left.requireFound(
-                            rangeId,
-                            opened.journal().epoch(),
-                            opened.engine().stats().increments()));
+                handedOff.ifPresent(left ->
+                    left.requireFound(
+                        rangeId, opened.journal().epoch(), opened.engine().stats().increments()));
               } catch (IllegalStateException mismatch) {
                 log.error("{}", mismatch.getMessage());
                 closeJournal(opened.journal());
@@ -343,14 +340,13 @@ public final class OwnershipTerm {
 
   /** Appends on the loop, and fails if the range is not serving. */
   CompletableFuture<Void> append(Function<RangeIntake, CompletableFuture<Void>> append) {
-    return dispatcher.onLoop(
-        () -> {
-          ServingResources open = serving();
-          return open == null
-              ? CompletableFuture.failedFuture(
-                  new JournalLostException("range " + rangeId + " is not serving"))
-              : append.apply(open.intake());
-        });
+    return dispatcher.onLoop(() -> {
+      ServingResources open = serving();
+      return open == null
+          ? CompletableFuture.failedFuture(
+              new JournalLostException("range " + rangeId + " is not serving"))
+          : append.apply(open.intake());
+    });
   }
 
   RangeTime time() {
@@ -386,36 +382,35 @@ public final class OwnershipTerm {
 
   /** Continues expiry, erasures and flushes, and deletes obsolete ledgers. From any thread. */
   public void maintain() {
-    loop.execute(
-        () -> {
-          ServingResources open = serving();
-          if (open != null && open.journal().health().state() == JournalHealth.State.LOST) {
-            // Background work can lose the journal of an idle range. Backups and verifications
-            // would then fail until an append ends the term.
-            var unused = open.intake().appendEmpty();
-          } else if (open != null) {
-            // Journal time too, because the clock may be behind.
-            open.journal()
-                .rewind(Math.max(clock.millis(), time.millis()) + ShardClock.TOLERATED_MILLIS);
-            open.journal().cleanUp();
-            open.intake().reportKeys();
-            open.intake().retryDefinitions();
-            reservation.measure(open.engine(), clock.millis());
-            open.intake().returnTimeIfDue();
-            if (memory.isUnderPressure()
-                || !open.engine().time().aheadUids().isEmpty()
-                || clock.millis() - time.millis() >= IDLE_MILLIS) {
-              open.intake().advanceTime();
-            }
-            if (open.journal().allowedFormat() > open.engine().history().format()
-                && (memory.isUnderPressure()
-                    || open.engine().stats().size().bytes() >= memory.headBytes())) {
-              // Only an entry switches to the newer format, which can flush more.
-              var unused = open.intake().appendEmpty();
-            }
-            snapshots.maintain(open);
-          }
-        });
+    loop.execute(() -> {
+      ServingResources open = serving();
+      if (open != null && open.journal().health().state() == JournalHealth.State.LOST) {
+        // Background work can lose the journal of an idle range. Backups and verifications
+        // would then fail until an append ends the term.
+        var unused = open.intake().appendEmpty();
+      } else if (open != null) {
+        // Journal time too, because the clock may be behind.
+        open.journal()
+            .rewind(Math.max(clock.millis(), time.millis()) + ShardClock.TOLERATED_MILLIS);
+        open.journal().cleanUp();
+        open.intake().reportKeys();
+        open.intake().retryDefinitions();
+        reservation.measure(open.engine(), clock.millis());
+        open.intake().returnTimeIfDue();
+        if (memory.isUnderPressure()
+            || !open.engine().time().aheadUids().isEmpty()
+            || clock.millis() - time.millis() >= IDLE_MILLIS) {
+          open.intake().advanceTime();
+        }
+        if (open.journal().allowedFormat() > open.engine().history().format()
+            && (memory.isUnderPressure()
+                || open.engine().stats().size().bytes() >= memory.headBytes())) {
+          // Only an entry switches to the newer format, which can flush more.
+          var unused = open.intake().appendEmpty();
+        }
+        snapshots.maintain(open);
+      }
+    });
   }
 
   /**
@@ -426,15 +421,14 @@ public final class OwnershipTerm {
    */
   public CompletableFuture<Optional<HandOffResult>> release() {
     CompletableFuture<Optional<HandOffResult>> released = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          ServingResources open = serving();
-          if (open != null) {
-            finishServing(open, released);
-          } else {
-            abortOpening(released);
-          }
-        });
+    loop.execute(() -> {
+      ServingResources open = serving();
+      if (open != null) {
+        finishServing(open, released);
+      } else {
+        abortOpening(released);
+      }
+    });
     return released;
   }
 
@@ -544,13 +538,10 @@ public final class OwnershipTerm {
   /** Never fails: the next owner recovers a journal that is left open. */
   private CompletableFuture<Void> closeJournal(RangeJournal open) {
     return open.close()
-        .exceptionally(
-            failure -> {
-              log.info(
-                  "range {}: cannot close the journal ({})",
-                  rangeId,
-                  getRootCause(failure).toString());
-              return null;
-            });
+        .exceptionally(failure -> {
+          log.info(
+              "range {}: cannot close the journal ({})", rangeId, getRootCause(failure).toString());
+          return null;
+        });
   }
 }

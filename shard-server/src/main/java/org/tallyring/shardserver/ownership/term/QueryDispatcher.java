@@ -50,36 +50,33 @@ final class QueryDispatcher {
   /** Runs a query; null if the range is not readable, or the result may be stale. */
   <T> CompletableFuture<@Nullable T> dispatch(
       Function<RangeQueries, CompletableFuture<@Nullable T>> query) {
-    return onLoop(
-        () -> {
-          RangeQueries target = open;
-          // The next term ends a borrowed target, whose counts are stale from then on.
-          return target == null || target.isEnded()
-              ? CompletableFuture.completedFuture(null)
-              : query.apply(target).thenCompose(target::unlessStale);
-        });
+    return onLoop(() -> {
+      RangeQueries target = open;
+      // The next term ends a borrowed target, whose counts are stale from then on.
+      return target == null || target.isEnded()
+          ? CompletableFuture.completedFuture(null)
+          : query.apply(target).thenCompose(target::unlessStale);
+    });
   }
 
   /** Runs a query on the loop. An exception fails only that query's future. */
   <T> CompletableFuture<@Nullable T> onLoop(Supplier<CompletableFuture<@Nullable T>> query) {
     CompletableFuture<@Nullable T> response = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          try {
-            query
-                .get()
-                .whenComplete(
-                    (result, failure) -> {
-                      if (failure == null) {
-                        response.complete(result);
-                      } else {
-                        response.completeExceptionally(Errors.unwrap(failure));
-                      }
-                    });
-          } catch (RuntimeException | Error error) {
-            response.completeExceptionally(error);
-          }
-        });
+    loop.execute(() -> {
+      try {
+        query
+            .get()
+            .whenComplete((result, failure) -> {
+              if (failure == null) {
+                response.complete(result);
+              } else {
+                response.completeExceptionally(Errors.unwrap(failure));
+              }
+            });
+      } catch (RuntimeException | Error error) {
+        response.completeExceptionally(error);
+      }
+    });
     return response;
   }
 }

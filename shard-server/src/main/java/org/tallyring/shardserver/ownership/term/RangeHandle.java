@@ -136,22 +136,21 @@ public final class RangeHandle implements EventSource {
       return;
     }
     long queuedAt = nanos.getAsLong();
-    loop.execute(
-        () -> {
-          budgets.inFlight().waited(queuedAt, nanos.getAsLong());
-          ServingResources open = term.serving();
-          if (open == null) {
-            counted.respond(
-                disks
-                    .get()
-                    .map(full -> BatchResponses.diskFull(full, counted))
-                    .orElseGet(() -> BatchResponses.recovering(rangeId)));
-          } else if (term.holdsWritesBack(open) && disks.get().isEmpty()) {
-            counted.respond(BatchResponses.flushing(rangeId));
-          } else {
-            open.intake().submit(counted.replyingTo(response -> respond(counted, response)));
-          }
-        });
+    loop.execute(() -> {
+      budgets.inFlight().waited(queuedAt, nanos.getAsLong());
+      ServingResources open = term.serving();
+      if (open == null) {
+        counted.respond(
+            disks
+                .get()
+                .map(full -> BatchResponses.diskFull(full, counted))
+                .orElseGet(() -> BatchResponses.recovering(rangeId)));
+      } else if (term.holdsWritesBack(open) && disks.get().isEmpty()) {
+        counted.respond(BatchResponses.flushing(rangeId));
+      } else {
+        open.intake().submit(counted.replyingTo(response -> respond(counted, response)));
+      }
+    });
   }
 
   /**
@@ -208,32 +207,30 @@ public final class RangeHandle implements EventSource {
               ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
               "cannot restore the snapshot while new keys are rejected: " + memory.fill()));
     }
-    return dispatcher.onLoop(
-        () -> {
-          ServingResources open = term.serving();
-          if (open == null) {
-            return CompletableFuture.completedFuture(null);
-          }
-          if ((control.hasNamespaceRestored() || control.hasKeysDeleted())
-              && term.holdsBulkWorkBack(open)) {
-            // A shard that restores retries a piece only after UNAVAILABLE.
-            throw Errors.retryable(
-                Code.UNAVAILABLE,
-                ErrorReason.ERROR_REASON_OVERLOADED,
-                "range " + rangeId + " is waiting for a flush. Check the bookies, then retry",
-                FLUSH_DELAY);
-          }
-          // Both sides complete on the loop.
-          return open.intake()
-              .append(control)
-              .<@Nullable T>handle(
-                  (applied, failure) -> {
-                    if (failure instanceof StatusRuntimeException rejected) {
-                      throw rejected;
-                    }
-                    return failure == null ? reader.apply(open.engine()) : null;
-                  });
-        });
+    return dispatcher.onLoop(() -> {
+      ServingResources open = term.serving();
+      if (open == null) {
+        return CompletableFuture.completedFuture(null);
+      }
+      if ((control.hasNamespaceRestored() || control.hasKeysDeleted())
+          && term.holdsBulkWorkBack(open)) {
+        // A shard that restores retries a piece only after UNAVAILABLE.
+        throw Errors.retryable(
+            Code.UNAVAILABLE,
+            ErrorReason.ERROR_REASON_OVERLOADED,
+            "range " + rangeId + " is waiting for a flush. Check the bookies, then retry",
+            FLUSH_DELAY);
+      }
+      // Both sides complete on the loop.
+      return open.intake()
+          .append(control)
+          .<@Nullable T>handle((applied, failure) -> {
+            if (failure instanceof StatusRuntimeException rejected) {
+              throw rejected;
+            }
+            return failure == null ? reader.apply(open.engine()) : null;
+          });
+    });
   }
 
   public void deleteNamespace(long namespaceUid, boolean replaced) {
@@ -247,13 +244,12 @@ public final class RangeHandle implements EventSource {
 
   /** Runs an action on the loop if the range is serving. */
   private void withIntake(Consumer<RangeIntake> message) {
-    loop.execute(
-        () -> {
-          ServingResources open = term.serving();
-          if (open != null) {
-            message.accept(open.intake());
-          }
-        });
+    loop.execute(() -> {
+      ServingResources open = term.serving();
+      if (open != null) {
+        message.accept(open.intake());
+      }
+    });
   }
 
   /** See {@link RangeJournal#hold}; null when the range does not serve. */
@@ -285,16 +281,14 @@ public final class RangeHandle implements EventSource {
       NamespaceDefinition namespace, Function<RangeEngine, @Nullable CapturedSnapshot> form) {
     long uid = namespace.getUid();
     return readServed(engine -> isBehind(engine.reads(), namespace))
-        .thenCompose(
-            behind ->
-                behind == null || !behind
-                    ? CompletableFuture.completedFuture(behind)
-                    : append(
-                        JournalEntry.newBuilder()
-                            .setNamespaceDefined(
-                                NamespaceDefined.newBuilder().setDefinition(namespace))
-                            .build(),
-                        engine -> true))
+        .thenCompose(behind ->
+            behind == null || !behind
+                ? CompletableFuture.completedFuture(behind)
+                : append(
+                    JournalEntry.newBuilder()
+                        .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
+                        .build(),
+                    engine -> true))
         .thenCompose(defined -> queryServed(open -> open.capture(uid, form.apply(open.engine()))))
         .thenCompose(
             captured -> dispatcher.dispatch(open -> CompletableFuture.completedFuture(captured)));
@@ -337,12 +331,11 @@ public final class RangeHandle implements EventSource {
 
   @Override
   public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
-    return readServed(
-        engine -> {
-          EventPage page = engine.reads().events(query);
-          meters.handedOver(page);
-          return page;
-        });
+    return readServed(engine -> {
+      EventPage page = engine.reads().events(query);
+      meters.handedOver(page);
+      return page;
+    });
   }
 
   @Override
@@ -362,22 +355,16 @@ public final class RangeHandle implements EventSource {
 
   /** The range's status; null if it is not serving. */
   public CompletableFuture<@Nullable RangeStatus> status() {
-    return queryServed(
-        open ->
-            open.status()
-                .setRangeId(rangeId)
-                .setOwner(shardId)
-                .setState(term.state().name())
-                .build());
+    return queryServed(open ->
+        open.status().setRangeId(rangeId).setOwner(shardId).setState(term.state().name()).build());
   }
 
   /** Updates the shard's meters, if the range is serving. */
   public CompletableFuture<?> account() {
-    return queryServed(
-        open -> {
-          open.sample();
-          return true;
-        });
+    return queryServed(open -> {
+      open.sample();
+      return true;
+    });
   }
 
   /** The namespaces that the range holds, uid and name; null when it does not serve. */
@@ -407,23 +394,21 @@ public final class RangeHandle implements EventSource {
   }
 
   private <T> CompletableFuture<@Nullable T> queryServed(Function<ServingResources, T> reader) {
-    return dispatcher.onLoop(
-        () -> {
-          ServingResources open = term.serving();
-          return CompletableFuture.completedFuture(open == null ? null : reader.apply(open));
-        });
+    return dispatcher.onLoop(() -> {
+      ServingResources open = term.serving();
+      return CompletableFuture.completedFuture(open == null ? null : reader.apply(open));
+    });
   }
 
   /** Completes once the journal is readable up to the state that the query saw. */
   private <T> CompletableFuture<@Nullable T> querySettled(Function<ServingResources, T> reader) {
-    return dispatcher.onLoop(
-        () -> {
-          ServingResources open = term.serving();
-          if (open == null) {
-            return CompletableFuture.completedFuture(null);
-          }
-          T result = reader.apply(open);
-          return open.journal().settle().thenApply(done -> result);
-        });
+    return dispatcher.onLoop(() -> {
+      ServingResources open = term.serving();
+      if (open == null) {
+        return CompletableFuture.completedFuture(null);
+      }
+      T result = reader.apply(open);
+      return open.journal().settle().thenApply(done -> result);
+    });
   }
 }

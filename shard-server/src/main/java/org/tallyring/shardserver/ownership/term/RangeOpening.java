@@ -194,21 +194,20 @@ final class RangeOpening {
   }
 
   private CompletableFuture<Opened> opened(CompletableFuture<RangeJournal> journal) {
-    return journal.thenApply(
-        open -> {
-          if (!open.historyFiles().containsAll(engine.history().files())) {
-            // The next attempt starts from the newest snapshot, and recovers an unclosed journal.
-            var unused = open.close();
-            throw new IllegalStateException(
-                "range "
-                    + rangeId
-                    + ": the owner deleted history files while this shard was catching up");
-          }
-          long millis = times.elapsedMillis();
-          log.atLevel(millis >= SLOW_MILLIS && open.epoch() > 1 ? Level.INFO : Level.DEBUG)
-              .log("range {}: recovered in {} ms: {}", rangeId, millis, times);
-          return new Opened(engine, open, applied, outcomes);
-        });
+    return journal.thenApply(open -> {
+      if (!open.historyFiles().containsAll(engine.history().files())) {
+        // The next attempt starts from the newest snapshot, and recovers an unclosed journal.
+        var unused = open.close();
+        throw new IllegalStateException(
+            "range "
+                + rangeId
+                + ": the owner deleted history files while this shard was catching up");
+      }
+      long millis = times.elapsedMillis();
+      log.atLevel(millis >= SLOW_MILLIS && open.epoch() > 1 ? Level.INFO : Level.DEBUG)
+          .log("range {}: recovered in {} ms: {}", rangeId, millis, times);
+      return new Opened(engine, open, applied, outcomes);
+    });
   }
 
   /** Computes the first ranking off the loop, so that it does not delay other ranges. */

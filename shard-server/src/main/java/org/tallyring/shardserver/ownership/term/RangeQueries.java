@@ -103,10 +103,9 @@ public final class RangeQueries {
   CompletableFuture<RangeHandle.@Nullable Publication> publish(
       RankingFloors floors, Set<Long> namespaceUids) {
     return query(engine -> published(floors, namespaceUids))
-        .exceptionally(
-            unreadable ->
-                new RangeHandle.Publication(
-                    epoch, rankings(new RankingFloors(Map.of(), Set.of())), Set.of()));
+        .exceptionally(unreadable ->
+            new RangeHandle.Publication(
+                epoch, rankings(new RankingFloors(Map.of(), Set.of())), Set.of()));
   }
 
   private RangeHandle.Publication published(RankingFloors floors, Set<Long> namespaceUids) {

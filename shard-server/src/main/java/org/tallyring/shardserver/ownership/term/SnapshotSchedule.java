@@ -259,11 +259,10 @@ final class SnapshotSchedule {
   private void take(ServingResources range) {
     CompletableFuture<RangeCheckpoint> captured = new CompletableFuture<>();
     CompletableFuture<List<byte[]>> written =
-        throttle.write(
-            () -> {
-              captured.complete(checkpoint(range));
-              return captured.join().cut();
-            });
+        throttle.write(() -> {
+          captured.complete(checkpoint(range));
+          return captured.join().cut();
+        });
     store(range, captured.join(), written);
   }
 
@@ -335,30 +334,25 @@ final class SnapshotSchedule {
             loop)
         .whenComplete((bytes, failure) -> throttle.finish())
         // A task of the loop, because the future would swallow a failure of the next snapshot.
-        .whenComplete(
-            (bytes, failure) ->
-                loop.execute(
-                    () -> {
-                      inProgress = false;
-                      meters.snapshotted(started, failure == null);
-                      if (failure == null) {
-                        snapshotBytes = bytes;
-                        storedAtMillis = clock.millis();
-                        erasure.snapshotStored(erases);
-                        if (mustQueue(range)) {
-                          takeIfDue(range);
-                        }
-                      }
-                      // A failure after a release or loss does not matter.
-                      if (failure != null && serving.getAsBoolean()) {
-                        failedAtMillis = clock.millis();
-                        range.journal().discardPending(range.engine().history().files());
-                        log.warn(
-                            "range {}: cannot store the snapshot; retrying later",
-                            rangeId,
-                            failure);
-                      }
-                    }));
+        .whenComplete((bytes, failure) ->
+            loop.execute(() -> {
+              inProgress = false;
+              meters.snapshotted(started, failure == null);
+              if (failure == null) {
+                snapshotBytes = bytes;
+                storedAtMillis = clock.millis();
+                erasure.snapshotStored(erases);
+                if (mustQueue(range)) {
+                  takeIfDue(range);
+                }
+              }
+              // A failure after a release or loss does not matter.
+              if (failure != null && serving.getAsBoolean()) {
+                failedAtMillis = clock.millis();
+                range.journal().discardPending(range.engine().history().files());
+                log.warn("range {}: cannot store the snapshot; retrying later", rangeId, failure);
+              }
+            }));
   }
 
   private CompletableFuture<Void> storeIfItFits(

@@ -34,10 +34,9 @@ public record WriteBudgets(InFlightBudget inFlight, Quotas quotas) {
       submission.respond(shed ? BatchResponses.shed() : BatchResponses.overloaded());
       return null;
     }
-    return submission.beforeResponse(
-        () -> {
-          inFlight.giveBack(charge);
-          quota.giveBackBytes(bytes);
-        });
+    return submission.beforeResponse(() -> {
+      inFlight.giveBack(charge);
+      quota.giveBackBytes(bytes);
+    });
   }
 }

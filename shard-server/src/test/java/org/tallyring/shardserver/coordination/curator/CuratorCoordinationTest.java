@@ -396,10 +396,9 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     FutureTask<Coordination> connecting = new FutureTask<>(this::connect);
     Thread thread = new Thread(connecting);
     thread.start();
-    until(
-        () ->
-            Stream.of(thread.getStackTrace())
-                .anyMatch(frame -> frame.getClassName().equals(OutdatedShards.class.getName())));
+    until(() ->
+        Stream.of(thread.getStackTrace())
+            .anyMatch(frame -> frame.getClassName().equals(OutdatedShards.class.getName())));
 
     killed.close();
 

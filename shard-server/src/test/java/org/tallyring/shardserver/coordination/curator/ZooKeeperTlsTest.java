@@ -75,16 +75,15 @@ final class ZooKeeperTlsTest {
   /** Exchanges one byte, and returns the certificate that the server presented. */
   private String handshake(Socket caller, String host) throws Exception {
     CompletableFuture<Integer> received =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try (Socket accepted = server.accept()) {
-                int first = accepted.getInputStream().read();
-                accepted.getOutputStream().write(first);
-                return first;
-              } catch (IOException refused) {
-                return -1;
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try (Socket accepted = server.accept()) {
+            int first = accepted.getInputStream().read();
+            accepted.getOutputStream().write(first);
+            return first;
+          } catch (IOException refused) {
+            return -1;
+          }
+        });
     try (caller) {
       caller.connect(new InetSocketAddress(host, server.getLocalPort()));
       caller.getOutputStream().write(7);

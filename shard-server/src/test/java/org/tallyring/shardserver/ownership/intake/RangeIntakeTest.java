@@ -477,13 +477,12 @@ final class RangeIntakeTest {
 
     assertThat(harness.answers)
         .hasSize(6)
-        .allSatisfy(
-            answer -> {
-              assertThat(answer.getError().getCode()).isNotZero();
-              assertThat(answer.getError().getMessage()).contains("(expected: ");
-              assertThat(Errors.reasonOf(answer.getError()))
-                  .isNotEqualTo(ErrorReason.ERROR_REASON_UNSPECIFIED);
-            });
+        .allSatisfy(answer -> {
+          assertThat(answer.getError().getCode()).isNotZero();
+          assertThat(answer.getError().getMessage()).contains("(expected: ");
+          assertThat(Errors.reasonOf(answer.getError()))
+              .isNotEqualTo(ErrorReason.ERROR_REASON_UNSPECIFIED);
+        });
     assertThat(harness.takeAnswers())
         .containsExactly(
             "2:SESSION_EXPIRED",

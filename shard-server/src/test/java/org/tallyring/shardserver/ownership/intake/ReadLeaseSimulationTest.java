@@ -155,15 +155,14 @@ final class ReadLeaseSimulationTest {
           shard
               .range
               .read(engine -> engine.stats().increments())
-              .thenAccept(
-                  count -> {
-                    if (count == null) {
-                      withheld += believesItServes ? 1 : 0;
-                    } else {
-                      stale += count < expected ? 1 : 0;
-                      servedWithoutZooKeeper += needsJournal ? 1 : 0;
-                    }
-                  });
+              .thenAccept(count -> {
+                if (count == null) {
+                  withheld += believesItServes ? 1 : 0;
+                } else {
+                  stale += count < expected ? 1 : 0;
+                  servedWithoutZooKeeper += needsJournal ? 1 : 0;
+                }
+              });
     }
 
     /** One ownership term in a process of its own, and its event loop. */

@@ -506,10 +506,8 @@ final class FullMemoryTest {
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .havingCause()
-        .satisfies(
-            cause ->
-                assertThat(Errors.reasonOf(cause))
-                    .isEqualTo(ErrorReason.ERROR_REASON_TOO_MANY_KEYS));
+        .satisfies(cause ->
+            assertThat(Errors.reasonOf(cause)).isEqualTo(ErrorReason.ERROR_REASON_TOO_MANY_KEYS));
     assertThat(harness.entries()).isZero();
   }
 

@@ -492,18 +492,17 @@ final class RangeHandleTest {
       return harness
           .journals
           .open(rangeId, owner, replay, executor)
-          .thenApply(
-              journal ->
-                  (RangeJournal)
-                      Proxy.newProxyInstance(
-                          RangeJournal.class.getClassLoader(),
-                          new Class<?>[] {RangeJournal.class},
-                          (proxy, method, arguments) -> {
-                            if (method.getName().equals("snapshot")) {
-                              throw new IllegalArgumentException("chunk: too large");
-                            }
-                            return method.invoke(journal, arguments);
-                          }));
+          .thenApply(journal ->
+              (RangeJournal)
+                  Proxy.newProxyInstance(
+                      RangeJournal.class.getClassLoader(),
+                      new Class<?>[] {RangeJournal.class},
+                      (proxy, method, arguments) -> {
+                        if (method.getName().equals("snapshot")) {
+                          throw new IllegalArgumentException("chunk: too large");
+                        }
+                        return method.invoke(journal, arguments);
+                      }));
     }
 
     @Override

@@ -93,12 +93,10 @@ final class SnapshotThrottleTest {
   @Test
   void aFailedCaptureEndsTheTurn() {
     assertThat(turns.take()).isTrue();
-    assertThatThrownBy(
-            () ->
-                turns.write(
-                    () -> {
-                      throw new IllegalStateException("planted");
-                    }))
+    assertThatThrownBy(() ->
+            turns.write(() -> {
+              throw new IllegalStateException("planted");
+            }))
         .hasMessage("planted");
     assertThat(turns.take()).isTrue();
   }

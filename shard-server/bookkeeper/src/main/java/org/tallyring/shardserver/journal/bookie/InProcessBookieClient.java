@@ -68,16 +68,15 @@ final class InProcessBookieClient extends ForwardingBookieClient {
                 parts,
                 masterKey,
                 (code, ledger, entry, from, none) ->
-                    executor.execute(
-                        () ->
-                            callback.writeComplete(
-                                code == BookieProtocol.EOK
-                                    ? BKException.Code.OK
-                                    : BKException.Code.WriteException,
-                                ledger,
-                                entry,
-                                address,
-                                context)));
+                    executor.execute(() ->
+                        callback.writeComplete(
+                            code == BookieProtocol.EOK
+                                ? BKException.Code.OK
+                                : BKException.Code.WriteException,
+                            ledger,
+                            entry,
+                            address,
+                            context)));
     if (!writtenDirectly) {
       delegate.addEntry(
           address,

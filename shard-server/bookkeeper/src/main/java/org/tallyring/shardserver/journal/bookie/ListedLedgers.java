@@ -65,12 +65,9 @@ final class ListedLedgers {
         resultOf(
             manager
                 .readLedgerMetadata(ledgerId)
-                .thenCompose(
-                    stored ->
-                        manager.writeLedgerMetadata(
-                            ledgerId,
-                            AcceptedLoss.marked(stored.getValue()),
-                            stored.getVersion())));
+                .thenCompose(stored ->
+                    manager.writeLedgerMetadata(
+                        ledgerId, AcceptedLoss.marked(stored.getValue()), stored.getVersion())));
   }
 
   /** Whether a ledger still exists, on the same bookies. */

@@ -105,14 +105,13 @@ final class ReplicaCheck implements AutoCloseable {
    * @param rolledBack whether the generation shows that the directory is an old copy
    */
   void prepare(boolean rolledBack) throws Exception {
-    listed.forEach(
-        ledger -> {
-          limbo.add(ledger);
-          scrub.add(ledger.getLedgerId(), 0);
-          if (!ledger.isClosed()) {
-            unverified.add(ledger.getLedgerId());
-          }
-        });
+    listed.forEach(ledger -> {
+      limbo.add(ledger);
+      scrub.add(ledger.getLedgerId(), 0);
+      if (!ledger.isClosed()) {
+        unverified.add(ledger.getLedgerId());
+      }
+    });
     // Afterwards, so that it covers a ledger that was deleted meanwhile.
     limbo.fenceAllBut(listed.allIds());
     // A request to the previous process was about what that process reported.

@@ -52,10 +52,8 @@ final class ReplicaScrub {
   /** Describes the ledgers that could not be repaired. */
   Optional<String> problem() {
     return Optional.ofNullable(failures.lastEntry())
-        .map(
-            last ->
-                "ledger %d cannot be repaired: %s"
-                    .formatted(last.getKey(), last.getValue().reason()));
+        .map(last ->
+            "ledger %d cannot be repaired: %s".formatted(last.getKey(), last.getValue().reason()));
   }
 
   /** Discards the entries that could not be repaired. */

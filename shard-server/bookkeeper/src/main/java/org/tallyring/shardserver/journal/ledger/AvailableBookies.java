@@ -50,12 +50,11 @@ final class AvailableBookies implements AutoCloseable {
   CompletableFuture<Void> start() {
     registration
         .watchWritableBookies(listener)
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                counted.completeExceptionally(failure);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            counted.completeExceptionally(failure);
+          }
+        });
     return counted;
   }
 
@@ -93,11 +92,10 @@ final class AvailableBookies implements AutoCloseable {
   /** Whether a new ledger would be stronger than an open one, or that one must lack a bookie. */
   boolean outdates(Quorum open) {
     return quorum()
-        .filter(
-            next ->
-                next.replicas() > open.replicas()
-                    || next.acks() > open.acks()
-                    || counts.writable() < open.replicas())
+        .filter(next ->
+            next.replicas() > open.replicas()
+                || next.acks() > open.acks()
+                || counts.writable() < open.replicas())
         .isPresent();
   }
 
@@ -129,16 +127,15 @@ final class AvailableBookies implements AutoCloseable {
   private void recount(int writable) {
     registration
         .getAllBookies()
-        .whenComplete(
-            (all, failure) -> {
-              if (failure != null) {
-                log.warn(
-                    "Cannot list the registered bookies; counting only the writable ones", failure);
-              }
-              int known = all == null ? counts.registered() : all.getValue().size();
-              update(known, writable);
-              counted.complete(null);
-            });
+        .whenComplete((all, failure) -> {
+          if (failure != null) {
+            log.warn(
+                "Cannot list the registered bookies; counting only the writable ones", failure);
+          }
+          int known = all == null ? counts.registered() : all.getValue().size();
+          update(known, writable);
+          counted.complete(null);
+        });
   }
 
   private synchronized void update(int registered, int writable) {
@@ -156,14 +153,13 @@ final class AvailableBookies implements AutoCloseable {
     if (counts.registered() > counts.writable()) {
       registration
           .getAllBookies()
-          .thenAccept(
-              all -> {
-                synchronized (this) {
-                  if (all.getValue().size() < counts.registered()) {
-                    update(all.getValue().size(), counts.writable());
-                  }
-                }
-              });
+          .thenAccept(all -> {
+            synchronized (this) {
+              if (all.getValue().size() < counts.registered()) {
+                update(all.getValue().size(), counts.writable());
+              }
+            }
+          });
     }
   }
 

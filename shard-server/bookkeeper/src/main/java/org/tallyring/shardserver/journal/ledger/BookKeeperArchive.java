@@ -40,12 +40,11 @@ final class BookKeeperArchive implements SnapshotArchive {
     Quorum quorum =
         bookies
             .quorum()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "cannot create a snapshot ledger: "
-                            + bookies.describe()
-                            + ". Start more bookies"));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "cannot create a snapshot ledger: "
+                        + bookies.describe()
+                        + ". Start more bookies"));
     BlockingLedger ledger =
         new BlockingLedger(
             BlockingLedger.await(
@@ -80,15 +79,12 @@ final class BookKeeperArchive implements SnapshotArchive {
   private void discard(long ledgerId) {
     ledgers
         .delete(ledgerId)
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                log.warn(
-                    "ledger {}: cannot delete the unused ledger ({})",
-                    ledgerId,
-                    failure.toString());
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            log.warn(
+                "ledger {}: cannot delete the unused ledger ({})", ledgerId, failure.toString());
+          }
+        });
   }
 
   @Override

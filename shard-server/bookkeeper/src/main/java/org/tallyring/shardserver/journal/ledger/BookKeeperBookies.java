@@ -88,10 +88,8 @@ final class BookKeeperBookies implements RegisteredBookies {
     CompletableFuture<Versioned<Set<BookieId>>> writable = registration.getWritableBookies();
     CompletableFuture<Versioned<Set<BookieId>>> readOnly = registration.getReadOnlyBookies();
     return CompletableFuture.allOf(all, writable, readOnly)
-        .thenApply(
-            done ->
-                new Ids(
-                    all.join().getValue(), writable.join().getValue(), readOnly.join().getValue()));
+        .thenApply(done ->
+            new Ids(all.join().getValue(), writable.join().getValue(), readOnly.join().getValue()));
   }
 
   @Override
@@ -105,12 +103,11 @@ final class BookKeeperBookies implements RegisteredBookies {
       rows.add(describe(id, ids.state(id)));
     }
     return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done ->
-                rows.stream()
-                    .map(CompletableFuture::join)
-                    .sorted(Comparator.comparing(Bookie::getId))
-                    .toList());
+        .thenApply(done ->
+            rows.stream()
+                .map(CompletableFuture::join)
+                .sorted(Comparator.comparing(Bookie::getId))
+                .toList());
   }
 
   private CompletableFuture<Bookie> describe(BookieId id, BookieState state) {
@@ -235,13 +232,12 @@ final class BookKeeperBookies implements RegisteredBookies {
       ReplicaPlan plan = plan(ids, zones(ids));
       // Those with the fewest replicas first.
       Multimap<Integer, Long> pending = MultimapBuilder.treeKeys().arrayListValues().build();
-      ledgers.forEach(
-          ledger -> {
-            plan.account(ledger);
-            if (plan.isAbandoned(ledger) || plan.improved(ledger).isPresent()) {
-              pending.put(ledger.getWriteQuorumSize(), ledger.getLedgerId());
-            }
-          });
+      ledgers.forEach(ledger -> {
+        plan.account(ledger);
+        if (plan.isAbandoned(ledger) || plan.improved(ledger).isPresent()) {
+          pending.put(ledger.getWriteQuorumSize(), ledger.getLedgerId());
+        }
+      });
       try (ReplicaCopier copier =
           new ReplicaCopier(client, ledgers, plan, bytesPerSecond, current)) {
         for (long ledgerId : pending.values()) {
@@ -278,14 +274,13 @@ final class BookKeeperBookies implements RegisteredBookies {
   private static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future) {
     return future
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .exceptionallyCompose(
-            thrown -> {
-              Throwable failure = Errors.unwrap(thrown);
-              return CompletableFuture.failedFuture(
-                  Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
-                      ? new CoordinationException("cannot read the bookie metadata", failure)
-                      : failure);
-            });
+        .exceptionallyCompose(thrown -> {
+          Throwable failure = Errors.unwrap(thrown);
+          return CompletableFuture.failedFuture(
+              Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
+                  ? new CoordinationException("cannot read the bookie metadata", failure)
+                  : failure);
+        });
   }
 
   @Override
@@ -301,18 +296,11 @@ final class BookKeeperBookies implements RegisteredBookies {
               String.valueOf(malformed.getMessage())));
     }
     return withTimeout(ids())
-        .thenCompose(
-            ids ->
-                withTimeout(requireGone(bookie, ids).thenCompose(removal::ledgersOn))
-                    .thenApplyAsync(
-                        stored ->
-                            removal.attempt(
-                                bookie,
-                                replace,
-                                stored,
-                                intact(ids),
-                                ids.writable(),
-                                findings(bookie))));
+        .thenCompose(ids ->
+            withTimeout(requireGone(bookie, ids).thenCompose(removal::ledgersOn))
+                .thenApplyAsync(stored ->
+                    removal.attempt(
+                        bookie, replace, stored, intact(ids), ids.writable(), findings(bookie))));
   }
 
   private static CompletableFuture<BookieId> requireGone(BookieId bookie, Ids ids) {

@@ -142,19 +142,17 @@ final class BookKeeperFollower implements JournalFollower {
   public CompletableFuture<RangeJournal> take() {
     PreparedSegment reserved = end();
     return OwnedRecord.claim(store, rangeId, owner, recovery.knownEpoch())
-        .whenComplete(
-            (record, failure) -> {
-              if (reserved != null && (failure != null || record.epoch() != reserved.epoch())) {
-                discard(reserved);
-              }
-            })
-        .thenCompose(
-            record ->
-                take(
-                    record,
-                    reserved != null && record.epoch() == reserved.epoch()
-                        ? CompletableFuture.completedFuture(reserved)
-                        : newSegment(record.epoch())));
+        .whenComplete((record, failure) -> {
+          if (reserved != null && (failure != null || record.epoch() != reserved.epoch())) {
+            discard(reserved);
+          }
+        })
+        .thenCompose(record ->
+            take(
+                record,
+                reserved != null && record.epoch() == reserved.epoch()
+                    ? CompletableFuture.completedFuture(reserved)
+                    : newSegment(record.epoch())));
   }
 
   private CompletableFuture<RangeJournal> take(
@@ -169,26 +167,23 @@ final class BookKeeperFollower implements JournalFollower {
             all -> withSharedTail(prepared.join(), before, recovered.join(), shared.join()))
         // The copy overlaps the wait for the previous owner's read lease.
         .thenCompose(result -> recovered.join().consent().thenApply(consented -> result))
-        .whenComplete(
-            (result, failure) -> {
-              sharedLedgerReader.end(before);
-              if (failure != null) {
-                prepared.thenAccept(this::discard);
-              }
-            })
-        .thenCompose(
-            result ->
-                claim
-                    .segments()
-                    .publish(
-                        result.segment(),
-                        range ->
-                            JournalLayout.withoutSharedTail(recovered.join().cleaned(range))
-                                .toBuilder()
-                                .setServing(true)
-                                .build())
-                    .thenApply(
-                        segment -> journalFactory.begin(claim, segment, result.replayedBytes())));
+        .whenComplete((result, failure) -> {
+          sharedLedgerReader.end(before);
+          if (failure != null) {
+            prepared.thenAccept(this::discard);
+          }
+        })
+        .thenCompose(result ->
+            claim
+                .segments()
+                .publish(
+                    result.segment(),
+                    range ->
+                        JournalLayout.withoutSharedTail(recovered.join().cleaned(range)).toBuilder()
+                            .setServing(true)
+                            .build())
+                .thenApply(
+                    segment -> journalFactory.begin(claim, segment, result.replayedBytes())));
   }
 
   private Claim claim(OwnedRecord record) {
@@ -242,36 +237,32 @@ final class BookKeeperFollower implements JournalFollower {
             owner,
             recovery.knownEpoch(),
             range -> range.getEpoch() == reserved.epoch() ? handedOff(range, ledgerId) : range)
-        .whenComplete(
-            (record, failure) -> {
-              if (failure != null) {
-                discardIfUnnamed(reserved, failure);
-              }
-            })
+        .whenComplete((record, failure) -> {
+          if (failure != null) {
+            discardIfUnnamed(reserved, failure);
+          }
+        })
         .thenCombine(recovery.runAhead(), (record, over) -> record)
-        .thenCompose(
-            record -> {
-              if (record.epoch() != reserved.epoch()) {
-                discard(reserved);
-                return take(record, newSegment(record.epoch()));
-              }
-              if (!JournalLayout.refersTo(record.value(), ledgerId)) {
-                return take(record, CompletableFuture.completedFuture(reserved));
-              }
-              Claim claim = claim(record);
-              return recovery
-                  .run(
-                      JournalLayout.withoutSegment(record.value(), ledgerId),
-                      CompletableFuture.completedFuture(null))
-                  .thenCompose(recovered -> recovered.consent().thenApply(consented -> recovered))
-                  .thenApply(
-                      recovered ->
-                          journalFactory.begin(
-                              claim,
-                              reserved.segment(
-                                  JournalLayout.segmentNumber(record.value(), ledgerId)),
-                              recovered.bytes()));
-            });
+        .thenCompose(record -> {
+          if (record.epoch() != reserved.epoch()) {
+            discard(reserved);
+            return take(record, newSegment(record.epoch()));
+          }
+          if (!JournalLayout.refersTo(record.value(), ledgerId)) {
+            return take(record, CompletableFuture.completedFuture(reserved));
+          }
+          Claim claim = claim(record);
+          return recovery
+              .run(
+                  JournalLayout.withoutSegment(record.value(), ledgerId),
+                  CompletableFuture.completedFuture(null))
+              .thenCompose(recovered -> recovered.consent().thenApply(consented -> recovered))
+              .thenApply(recovered ->
+                  journalFactory.begin(
+                      claim,
+                      reserved.segment(JournalLayout.segmentNumber(record.value(), ledgerId)),
+                      recovered.bytes()));
+        });
   }
 
   /** Skips publishing if a shared tail remains, which means that the hand-off was not clean. */

@@ -186,12 +186,11 @@ final class BookKeeperJournal implements RangeJournal {
       var unused =
           entries
               .flushTail()
-              .thenRun(
-                  () -> {
-                    if (affected.test(queue.segment().ledger())) {
-                      roll();
-                    }
-                  });
+              .thenRun(() -> {
+                if (affected.test(queue.segment().ledger())) {
+                  roll();
+                }
+              });
     }
   }
 
@@ -217,28 +216,26 @@ final class BookKeeperJournal implements RangeJournal {
     segments
         .prepare()
         .thenCompose(next -> segments.publish(next, UnaryOperator.identity()))
-        .whenComplete(
-            (next, failure) -> {
-              if (failure != null) {
-                rollFailed(Errors.unwrap(failure));
-              } else {
-                switchTo(next);
-              }
-            });
+        .whenComplete((next, failure) -> {
+          if (failure != null) {
+            rollFailed(Errors.unwrap(failure));
+          } else {
+            switchTo(next);
+          }
+        });
   }
 
   private void switchTo(Segment next) {
     Segment old = queue.segment();
     boolean started =
-        entries.afterTail(
-            () ->
-                queue.switchTo(
-                    next,
-                    () -> {
-                      rollAtBytes = settings.rollBytes();
-                      rolling.set(false);
-                      end(old);
-                    }));
+        entries.afterTail(() ->
+            queue.switchTo(
+                next,
+                () -> {
+                  rollAtBytes = settings.rollBytes();
+                  rolling.set(false);
+                  end(old);
+                }));
     if (!started) {
       end(next);
     }
@@ -262,12 +259,11 @@ final class BookKeeperJournal implements RangeJournal {
     segment
         .ledger()
         .closeAsync()
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                log.debug("Range {}: cannot close segment {}", rangeId, segment.number(), failure);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            log.debug("Range {}: cannot close segment {}", rangeId, segment.number(), failure);
+          }
+        });
   }
 
   @Override
@@ -294,19 +290,17 @@ final class BookKeeperJournal implements RangeJournal {
         .thenCompose(ledger -> SnapshotLedger.write(ledger, upTo, chunks))
         // The snapshot position must be in a segment, because replay starts there.
         .thenCombine(entries.flushTail(), (written, joined) -> footprint.addTo(written))
-        .thenCompose(
-            written ->
-                record.change(
-                    range -> JournalLayout.withSnapshot(range, written, retainedFromMillis())))
+        .thenCompose(written ->
+            record.change(
+                range -> JournalLayout.withSnapshot(range, written, retainedFromMillis())))
         .thenRun(() -> bytesOffset = -bytesBefore)
         .thenCompose(published -> collectGarbage())
-        .whenComplete(
-            (done, failure) -> {
-              snapshotting.set(false);
-              if (failure != null && Errors.unwrap(failure) instanceof JournalLostException lost) {
-                queue.lose(lost);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          snapshotting.set(false);
+          if (failure != null && Errors.unwrap(failure) instanceof JournalLostException lost) {
+            queue.lose(lost);
+          }
+        });
   }
 
   private long retainedFromMillis() {
@@ -338,11 +332,9 @@ final class BookKeeperJournal implements RangeJournal {
   @Override
   public void cleanUp() {
     entries.leaveIfDue();
-    collectAfter(
-        range ->
-            JournalLayout.withoutExpiredSegments(
-                JournalHolds.expire(range, clock.confirmed().toEpochMilli()),
-                retainedFromMillis()));
+    collectAfter(range ->
+        JournalLayout.withoutExpiredSegments(
+            JournalHolds.expire(range, clock.confirmed().toEpochMilli()), retainedFromMillis()));
   }
 
   @Override
@@ -393,13 +385,12 @@ final class BookKeeperJournal implements RangeJournal {
   private CompletableFuture<WriteHandle> recordAsPending(WriteHandle ledger) {
     return record
         .change(range -> JournalLayout.withPendingLedger(range, ledger.getId()))
-        .whenComplete(
-            (named, failure) -> {
-              // No snapshot will need the ledger, so delete it even if the record lists it.
-              if (failure != null) {
-                garbage.discard(ledger.getId());
-              }
-            })
+        .whenComplete((named, failure) -> {
+          // No snapshot will need the ledger, so delete it even if the record lists it.
+          if (failure != null) {
+            garbage.discard(ledger.getId());
+          }
+        })
         .thenApply(named -> ledger);
   }
 
@@ -408,13 +399,11 @@ final class BookKeeperJournal implements RangeJournal {
     entries.end();
     return queue
         .drain()
-        .thenCompose(
-            drained ->
-                queue.state() == JournalState.CLOSING
-                    ? CompletableFuture.allOf(
-                            queue.segment().ledger().closeAsync(), entries.leave())
-                        .thenRun(queue::closed)
-                    : CompletableFuture.completedFuture(null))
+        .thenCompose(drained ->
+            queue.state() == JournalState.CLOSING
+                ? CompletableFuture.allOf(queue.segment().ledger().closeAsync(), entries.leave())
+                    .thenRun(queue::closed)
+                : CompletableFuture.completedFuture(null))
         .whenComplete((closed, failure) -> onEnd.accept(this));
   }
 

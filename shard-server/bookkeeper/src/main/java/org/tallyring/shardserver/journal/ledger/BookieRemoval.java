@@ -69,10 +69,9 @@ final class BookieRemoval {
               }
               future.complete(
                   ledgers.values().stream()
-                      .filter(
-                          ledger ->
-                              BookKeeperAdmin.areEntriesOfLedgerStoredInTheBookie(
-                                  ledger.getLedgerId(), bookie, ledger))
+                      .filter(ledger ->
+                          BookKeeperAdmin.areEntriesOfLedgerStoredInTheBookie(
+                              ledger.getLedgerId(), bookie, ledger))
                       .toList());
             });
     return future;

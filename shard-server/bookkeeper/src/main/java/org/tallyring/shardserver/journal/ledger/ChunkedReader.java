@@ -100,19 +100,17 @@ final class ChunkedReader {
             stretch
                 .ledger()
                 .readAsync(stretch.first(), stretch.last())
-                .thenAccept(
-                    entries -> {
-                      if (!result.complete(entries)) {
-                        entries.close();
-                      }
-                    });
+                .thenAccept(entries -> {
+                  if (!result.complete(entries)) {
+                    entries.close();
+                  }
+                });
     var unused =
         read.get()
-            .exceptionally(
-                failure -> {
-                  result.completeExceptionally(failure);
-                  return null;
-                })
+            .exceptionally(failure -> {
+              result.completeExceptionally(failure);
+              return null;
+            })
             .thenApply(ended -> false)
             .completeOnTimeout(true, HEDGE_DELAY.toMillis(), TimeUnit.MILLISECONDS)
             .thenCompose(stalls -> stalls ? read.get() : completedFuture(null));
@@ -144,11 +142,10 @@ final class ChunkedReader {
               }
             },
             executor)
-        .whenComplete(
-            (consumed, failure) -> {
-              if (failure != null) {
-                done.completeExceptionally(failure);
-              }
-            });
+        .whenComplete((consumed, failure) -> {
+          if (failure != null) {
+            done.completeExceptionally(failure);
+          }
+        });
   }
 }

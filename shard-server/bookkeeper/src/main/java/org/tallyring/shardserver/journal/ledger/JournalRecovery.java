@@ -155,12 +155,11 @@ final class JournalRecovery {
       ahead =
           fenceAndReplay(range, () -> {})
               .thenApply(replayed -> Optional.of(range.getSegmentsList()))
-              .exceptionallyCompose(
-                  failure ->
-                      // A segment may have been deleted since. Only whole entries were replayed.
-                      Errors.unwrap(failure) instanceof BKException
-                          ? CompletableFuture.completedFuture(Optional.empty())
-                          : CompletableFuture.failedFuture(failure));
+              .exceptionallyCompose(failure ->
+                  // A segment may have been deleted since. Only whole entries were replayed.
+                  Errors.unwrap(failure) instanceof BKException
+                      ? CompletableFuture.completedFuture(Optional.empty())
+                      : CompletableFuture.failedFuture(failure));
     }
     return ahead.handle((segments, failure) -> null);
   }
@@ -179,17 +178,14 @@ final class JournalRecovery {
         CompletableFuture.allOf(segmentsFenced, sharedLedgerFenced)
             .thenCompose(fenced -> replay.fenced(range.getEpoch()));
     return ahead
-        .thenCompose(
-            done ->
-                done.equals(Optional.of(range.getSegmentsList()))
-                    ? CompletableFuture.<Void>completedFuture(null)
-                    : fenceAndReplay(range, () -> segmentsFenced.complete(null)))
-        .thenApply(
-            replayed -> {
-              segmentsFenced.complete(null);
-              return new Recovered(
-                  bytes, snapshot, lost, headerOnly, lastEntries, truncated, consent);
-            });
+        .thenCompose(done ->
+            done.equals(Optional.of(range.getSegmentsList()))
+                ? CompletableFuture.<Void>completedFuture(null)
+                : fenceAndReplay(range, () -> segmentsFenced.complete(null)))
+        .thenApply(replayed -> {
+          segmentsFenced.complete(null);
+          return new Recovered(bytes, snapshot, lost, headerOnly, lastEntries, truncated, consent);
+        });
   }
 
   private CompletableFuture<Void> fenceAndReplay(RangeRecord range, Runnable onFenced) {
@@ -207,9 +203,8 @@ final class JournalRecovery {
     return CompletableFuture.allOf(fenced.toArray(CompletableFuture[]::new))
         .thenRun(onFenced)
         .thenCompose(all -> bypassLimiter ? rebuild.get() : limiter.run(rebuild))
-        .whenComplete(
-            (done, failure) ->
-                fenced.forEach(each -> each.thenAccept(opened -> opened.ledger().closeAsync())));
+        .whenComplete((done, failure) ->
+            fenced.forEach(each -> each.thenAccept(opened -> opened.ledger().closeAsync())));
   }
 
   /**
@@ -220,17 +215,15 @@ final class JournalRecovery {
   CompletableFuture<Long> advance(RangeRecord range) {
     followed = range;
     List<Opened> opened = new ArrayList<>();
-    return limiter.run(
-        () ->
-            restoreOnce(range)
-                .thenCompose(restored -> follow(range, 0, opened))
-                .thenCompose(
-                    all -> {
-                      long before = entries;
-                      return replay(opened).thenApply(replayed -> entries - before);
-                    })
-                .whenComplete(
-                    (done, failure) -> opened.forEach(segment -> segment.ledger().closeAsync())));
+    return limiter.run(() ->
+        restoreOnce(range)
+            .thenCompose(restored -> follow(range, 0, opened))
+            .thenCompose(all -> {
+              long before = entries;
+              return replay(opened).thenApply(replayed -> entries - before);
+            })
+            .whenComplete(
+                (done, failure) -> opened.forEach(segment -> segment.ledger().closeAsync())));
   }
 
   /** Opens the remaining segments in order, up to and including the first unclosed one. */
@@ -244,16 +237,15 @@ final class JournalRecovery {
     }
     return ledgers
         .follow(segment.getLedgerId())
-        .thenCompose(
-            ledger -> {
-              // Opening has read the LAC. The ledger may have been closed at a later entry since.
-              LedgerMetadata metadata = ledger.getLedgerMetadata();
-              long last = ledger.getLastAddConfirmed();
-              opened.add(new Opened(segment, ledger, last));
-              return metadata.isClosed() && metadata.getLastEntryId() == last
-                  ? follow(range, index + 1, opened)
-                  : CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(ledger -> {
+          // Opening has read the LAC. The ledger may have been closed at a later entry since.
+          LedgerMetadata metadata = ledger.getLedgerMetadata();
+          long last = ledger.getLastAddConfirmed();
+          opened.add(new Opened(segment, ledger, last));
+          return metadata.isClosed() && metadata.getLastEntryId() == last
+              ? follow(range, index + 1, opened)
+              : CompletableFuture.completedFuture(null);
+        });
   }
 
   private CompletableFuture<Void> restoreOnce(RangeRecord range) {
@@ -263,11 +255,10 @@ final class JournalRecovery {
     List<SnapshotReference> candidates = JournalLayout.snapshots(range);
     return SNAPSHOT_BYTES
         .run(range.getSnapshot().getByteSize(), () -> restore(range, candidates, 0))
-        .thenAccept(
-            restored -> {
-              snapshot = restored;
-              reached = restored.map(JournalLayout::position).orElse(Position.START);
-            });
+        .thenAccept(restored -> {
+          snapshot = restored;
+          reached = restored.map(JournalLayout::position).orElse(Position.START);
+        });
   }
 
   private Position from() {
@@ -282,10 +273,9 @@ final class JournalRecovery {
     SnapshotReference candidate = candidates.get(index);
     return ledgers
         .recover(candidate.getLedgerId())
-        .thenCompose(
-            ledger ->
-                SnapshotLedger.read(ledger, candidate, executor)
-                    .whenComplete((read, failure) -> ledger.closeAsync()))
+        .thenCompose(ledger ->
+            SnapshotLedger.read(ledger, candidate, executor)
+                .whenComplete((read, failure) -> ledger.closeAsync()))
         .thenAcceptAsync(
             chunks -> {
               restoreCalled = true;
@@ -293,30 +283,29 @@ final class JournalRecovery {
             },
             executor)
         .thenApply(restored -> Optional.of(candidate))
-        .exceptionallyCompose(
-            failure -> {
-              String fallback =
-                  index + 1 < candidates.size() ? "the previous snapshot" : "the whole journal";
-              if (SnapshotLedger.isLost(failure)) {
-                lost.add(candidate);
-                log.error(
-                    "Range {}: the snapshot in ledger {} is lost; falling back to {}."
-                        + " The ledger is retained. Check the bookies' disks",
-                    rangeId,
-                    candidate.getLedgerId(),
-                    fallback,
-                    failure);
-              } else {
-                log.warn(
-                    "Range {}: the snapshot in ledger {} is temporarily"
-                        + " unreadable and is retained; falling back to {}: {}",
-                    rangeId,
-                    candidate.getLedgerId(),
-                    fallback,
-                    failure.toString());
-              }
-              return restore(range, candidates, index + 1);
-            });
+        .exceptionallyCompose(failure -> {
+          String fallback =
+              index + 1 < candidates.size() ? "the previous snapshot" : "the whole journal";
+          if (SnapshotLedger.isLost(failure)) {
+            lost.add(candidate);
+            log.error(
+                "Range {}: the snapshot in ledger {} is lost; falling back to {}."
+                    + " The ledger is retained. Check the bookies' disks",
+                rangeId,
+                candidate.getLedgerId(),
+                fallback,
+                failure);
+          } else {
+            log.warn(
+                "Range {}: the snapshot in ledger {} is temporarily"
+                    + " unreadable and is retained; falling back to {}: {}",
+                rangeId,
+                candidate.getLedgerId(),
+                fallback,
+                failure.toString());
+          }
+          return restore(range, candidates, index + 1);
+        });
   }
 
   private CompletableFuture<Optional<SnapshotReference>> fromTheBeginning(

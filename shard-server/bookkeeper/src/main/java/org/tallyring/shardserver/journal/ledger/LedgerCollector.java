@@ -79,20 +79,18 @@ final class LedgerCollector {
       deletions.add(
           sharedLedgers
               .deleteUnlessNamed(ledgerId)
-              .thenAccept(
-                  gone -> {
-                    if (gone) {
-                      deleted.add(ledgerId);
-                    }
-                  }));
+              .thenAccept(gone -> {
+                if (gone) {
+                  deleted.add(ledgerId);
+                }
+              }));
     }
     return CompletableFuture.allOf(deletions.toArray(CompletableFuture[]::new))
         .handle((done, failure) -> report("cannot delete some shared ledgers", failure))
         .thenCompose(
             done -> record.change(range -> JournalLayout.withoutLeftShared(range, deleted)))
-        .handle(
-            (done, failure) ->
-                report("the range record still lists a deleted shared ledger", failure));
+        .handle((done, failure) ->
+            report("the range record still lists a deleted shared ledger", failure));
   }
 
   private CompletableFuture<Void> collectOwn(Set<Long> named) {
@@ -128,12 +126,11 @@ final class LedgerCollector {
   static void discard(Ledgers ledgers, int rangeId, long ledgerId) {
     ledgers
         .delete(ledgerId)
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                warnOrphaned(rangeId, ledgerId, failure);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            warnOrphaned(rangeId, ledgerId, failure);
+          }
+        });
   }
 
   /**
@@ -159,15 +156,14 @@ final class LedgerCollector {
       Throwable cause) {
     store
         .read(rangeId)
-        .whenComplete(
-            (stored, failure) -> {
-              boolean certain = failure == null && settled.test(stored.value());
-              if (!certain) {
-                warnOrphaned(rangeId, ledgerId, cause);
-              } else if (!JournalLayout.refersTo(stored.value(), ledgerId)) {
-                discard(ledgers, rangeId, ledgerId);
-              }
-            });
+        .whenComplete((stored, failure) -> {
+          boolean certain = failure == null && settled.test(stored.value());
+          if (!certain) {
+            warnOrphaned(rangeId, ledgerId, cause);
+          } else if (!JournalLayout.refersTo(stored.value(), ledgerId)) {
+            discard(ledgers, rangeId, ledgerId);
+          }
+        });
   }
 
   private static void warnOrphaned(int rangeId, long ledgerId, Throwable cause) {

@@ -92,12 +92,11 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
       Caffeine.newBuilder()
           .maximumSize(OPEN_LEDGERS)
           .executor(Runnable::run)
-          .<Long, OpenLedger>removalListener(
-              (file, handle, cause) -> {
-                if (handle != null) {
-                  var unused = handle.ledger().closeAsync();
-                }
-              })
+          .<Long, OpenLedger>removalListener((file, handle, cause) -> {
+            if (handle != null) {
+              var unused = handle.ledger().closeAsync();
+            }
+          })
           .build();
 
   /** A handle keeps the number of replicas that its ledger had when it was opened. */
@@ -281,14 +280,13 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
   }
 
   void connectInBackground() {
-    queries.execute(
-        () -> {
-          try {
-            BookKeeperClient.openConnections(client());
-          } catch (IllegalStateException e) {
-            log.debug("Cannot connect yet; the first cache miss retries", e);
-          }
-        });
+    queries.execute(() -> {
+      try {
+        BookKeeperClient.openConnections(client());
+      } catch (IllegalStateException e) {
+        log.debug("Cannot connect yet; the first cache miss retries", e);
+      }
+    });
   }
 
   private synchronized ReroutedBookKeeper client() {

@@ -170,15 +170,14 @@ final class Ledgers {
         .newDeleteLedgerOp()
         .withLedgerId(ledgerId)
         .execute()
-        .handle(
-            (done, failure) -> {
-              if (failure != null && !isMissing(failure)) {
-                throw failure instanceof CompletionException wrapped
-                    ? wrapped
-                    : new CompletionException(failure);
-              }
-              return null;
-            });
+        .handle((done, failure) -> {
+          if (failure != null && !isMissing(failure)) {
+            throw failure instanceof CompletionException wrapped
+                ? wrapped
+                : new CompletionException(failure);
+          }
+          return null;
+        });
   }
 
   /** Whether a failure says that the ledger does not exist. */

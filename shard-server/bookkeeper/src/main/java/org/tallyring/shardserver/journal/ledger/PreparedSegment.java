@@ -34,14 +34,13 @@ record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next)
     return bookies
         .quorum()
         .map(quorum -> prepare(ledgers, quorum, rangeId, owner, epoch))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
-                    new IllegalStateException(
-                        "Range %d: cannot create a segment: %s, but %d are required. "
-                                .formatted(rangeId, bookies.describe(), bookies.required())
-                            + "Start more bookies. A single replica is allowed only in"
-                            + " standalone mode with one registered bookie")));
+        .orElseGet(() ->
+            CompletableFuture.failedFuture(
+                new IllegalStateException(
+                    "Range %d: cannot create a segment: %s, but %d are required. "
+                            .formatted(rangeId, bookies.describe(), bookies.required())
+                        + "Start more bookies. A single replica is allowed only in"
+                        + " standalone mode with one registered bookie")));
   }
 
   private static CompletableFuture<PreparedSegment> prepare(
@@ -54,17 +53,15 @@ record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next)
             .toByteArray();
     return ledgers
         .create(Ledgers.Kind.JOURNAL, rangeId, epoch, quorum)
-        .thenCompose(
-            ledger ->
-                ledger
-                    .appendAsync(header)
-                    .handle(
-                        (entry, failure) -> {
-                          if (failure != null) {
-                            LedgerCollector.discard(ledgers, rangeId, ledger.getId());
-                            throw new CompletionException(failure);
-                          }
-                          return new PreparedSegment(ledger, quorum, epoch, 1);
-                        }));
+        .thenCompose(ledger ->
+            ledger
+                .appendAsync(header)
+                .handle((entry, failure) -> {
+                  if (failure != null) {
+                    LedgerCollector.discard(ledgers, rangeId, ledger.getId());
+                    throw new CompletionException(failure);
+                  }
+                  return new PreparedSegment(ledger, quorum, epoch, 1);
+                }));
   }
 }

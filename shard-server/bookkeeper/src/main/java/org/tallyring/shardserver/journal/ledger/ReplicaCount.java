@@ -44,10 +44,9 @@ final class ReplicaCount {
 
   void add(LedgerMetadata ledger) {
     plan.improved(ledger)
-        .ifPresent(
-            improved ->
-                result.setPendingBytes(
-                    result.getPendingBytes() + ReplicaPlan.bytesToCopy(ledger, improved)));
+        .ifPresent(improved ->
+            result.setPendingBytes(
+                result.getPendingBytes() + ReplicaPlan.bytesToCopy(ledger, improved)));
     if (plan.awaitsClose(ledger)) {
       // The size of an open ledger is unknown.
       result.setPendingBytes(result.getPendingBytes() + 1);
@@ -75,10 +74,9 @@ final class ReplicaCount {
       result.setUnderReplicatedLedgers(result.getUnderReplicatedLedgers() + 1);
     }
     Ledgers.rangeOf(ledger)
-        .ifPresent(
-            range ->
-                result.putByRange(
-                    range, Math.min(replicas, result.getByRangeOrDefault(range, replicas))));
+        .ifPresent(range ->
+            result.putByRange(
+                range, Math.min(replicas, result.getByRangeOrDefault(range, replicas))));
   }
 
   StoredReplicas result() {

@@ -125,11 +125,10 @@ final class ReplicaPlan {
     candidates.addAll(writable);
     List<BookieId> chosen = new ArrayList<>();
     Comparator<BookieId> preference =
-        Comparator.<BookieId>comparingLong(
-                bookie ->
-                    chosen.stream()
-                        .filter(other -> Objects.equals(zones.get(other), zones.get(bookie)))
-                        .count())
+        Comparator.<BookieId>comparingLong(bookie ->
+                chosen.stream()
+                    .filter(other -> Objects.equals(zones.get(other), zones.get(bookie)))
+                    .count())
             .thenComparing(bookie -> !existing.contains(bookie))
             .thenComparingLong(bookie -> storedBytes.getOrDefault(bookie, 0L));
     while (chosen.size() < size) {

@@ -54,12 +54,11 @@ final class SegmentStarter {
     long now = clock.millis();
     return record
         .change(range -> JournalLayout.withSegment(before.apply(range), ledgerId, now))
-        .whenComplete(
-            (range, failure) -> {
-              if (failure != null) {
-                garbage.discardIfUnnamed(ledgerId, failure);
-              }
-            })
+        .whenComplete((range, failure) -> {
+          if (failure != null) {
+            garbage.discardIfUnnamed(ledgerId, failure);
+          }
+        })
         .thenApply(range -> prepared.segment(JournalLayout.segmentNumber(range, ledgerId)));
   }
 }

@@ -82,16 +82,14 @@ final class SharedLedgerReader {
       CompletableFuture<ReadHandle> fenced, Executor executor) {
     Map<RangeEpoch, List<SharedEntry>> entries = new HashMap<>();
     return fenced
-        .thenCompose(
-            ledger ->
-                neededEntries(ledger)
-                    .thenCompose(
-                        needed ->
-                            ChunkedReader.read(
-                                List.of(needed),
-                                executor,
-                                (position, entry) -> groupByRange(entry, entries)))
-                    .whenComplete((read, failure) -> ledger.closeAsync()))
+        .thenCompose(ledger ->
+            neededEntries(ledger)
+                .thenCompose(needed ->
+                    ChunkedReader.read(
+                        List.of(needed),
+                        executor,
+                        (position, entry) -> groupByRange(entry, entries)))
+                .whenComplete((read, failure) -> ledger.closeAsync()))
         .thenApply(read -> entries);
   }
 
@@ -109,13 +107,12 @@ final class SharedLedgerReader {
     }
     return ledger
         .readAsync(last, last)
-        .thenApply(
-            read -> {
-              try (read) {
-                long first = parse(read.getEntry(last).getEntryBytes()).getFirstNeededEntry();
-                return new ChunkedReader.Stretch(0, ledger, first, last);
-              }
-            });
+        .thenApply(read -> {
+          try (read) {
+            long first = parse(read.getEntry(last).getEntryBytes()).getFirstNeededEntry();
+            return new ChunkedReader.Stretch(0, ledger, first, last);
+          }
+        });
   }
 
   private static void groupByRange(byte[] entry, Map<RangeEpoch, List<SharedEntry>> entries) {

@@ -104,28 +104,25 @@ final class SharedLedgers implements AutoCloseable {
       ledger = create();
       current = ledger;
     }
-    return ledger.thenApply(
-        created -> {
-          synchronized (this) {
-            Set<SmallEntryWriter> others = users.get(created);
-            if (others == null) {
-              throw new IllegalStateException("the shared ledger was already released");
-            }
-            others.add(journal);
-          }
-          return created;
-        });
+    return ledger.thenApply(created -> {
+      synchronized (this) {
+        Set<SmallEntryWriter> others = users.get(created);
+        if (others == null) {
+          throw new IllegalStateException("the shared ledger was already released");
+        }
+        others.add(journal);
+      }
+      return created;
+    });
   }
 
   private CompletableFuture<SharedLedger> create() {
     return bookies
         .quorum()
         .map(quorum -> ledgers.createShared(quorum).thenApply(ledger -> register(ledger, quorum)))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
-                    new IllegalStateException(
-                        "cannot create a shared ledger: " + bookies.describe())));
+        .orElseGet(() ->
+            CompletableFuture.failedFuture(
+                new IllegalStateException("cannot create a shared ledger: " + bookies.describe())));
   }
 
   private synchronized SharedLedger register(WriteHandle ledger, Quorum quorum) {
@@ -274,23 +271,19 @@ final class SharedLedgers implements AutoCloseable {
         ledger
             .close()
             .handle((closed, failure) -> ledger)
-            .thenCompose(
-                ended ->
-                    ours
-                        ? ledgers.delete(ledger.id())
-                        : CompletableFuture.<Void>completedFuture(null));
+            .thenCompose(ended ->
+                ours ? ledgers.delete(ledger.id()) : CompletableFuture.<Void>completedFuture(null));
     cleanups.add(cleanup);
-    cleanup.whenComplete(
-        (done, failure) -> {
-          cleanups.remove(cleanup);
-          if (failure != null) {
-            undeleted.add(ledger);
-            log.info(
-                "Shared ledger {}: cannot delete the unused ledger; retrying later: {}",
-                ledger.id(),
-                failure.toString());
-          }
-        });
+    cleanup.whenComplete((done, failure) -> {
+      cleanups.remove(cleanup);
+      if (failure != null) {
+        undeleted.add(ledger);
+        log.info(
+            "Shared ledger {}: cannot delete the unused ledger; retrying later: {}",
+            ledger.id(),
+            failure.toString());
+      }
+    });
   }
 
   /**
@@ -306,19 +299,17 @@ final class SharedLedgers implements AutoCloseable {
     CompletableFuture<Boolean> deletion =
         store
             .all()
-            .thenCompose(
-                records ->
-                    records.stream()
-                            .anyMatch(range -> range.getSharedLedger().getLedgerId() == ledgerId)
-                        ? CompletableFuture.completedFuture(false)
-                        : ledgers.delete(ledgerId).thenApply(deleted -> true));
+            .thenCompose(records ->
+                records.stream()
+                        .anyMatch(range -> range.getSharedLedger().getLedgerId() == ledgerId)
+                    ? CompletableFuture.completedFuture(false)
+                    : ledgers.delete(ledgerId).thenApply(deleted -> true));
     deletions.put(ledgerId, deletion);
-    deletion.whenComplete(
-        (done, failure) -> {
-          synchronized (this) {
-            deletions.remove(ledgerId);
-          }
-        });
+    deletion.whenComplete((done, failure) -> {
+      synchronized (this) {
+        deletions.remove(ledgerId);
+      }
+    });
     return deletion;
   }
 

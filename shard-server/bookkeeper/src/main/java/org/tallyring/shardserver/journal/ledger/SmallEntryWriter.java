@@ -244,17 +244,16 @@ final class SmallEntryWriter {
     ledgers
         .use(this)
         .thenCompose(this::nameInRecord)
-        .whenComplete(
-            (ledger, failure) -> {
-              synchronized (this) {
-                changingRecord = false;
-                current = failure == null && !ended ? ledger : null;
-              }
-              if (failure != null) {
-                log.debug("Range {}: no shared ledger yet: {}", rangeId, failure.toString());
-              }
-              leaveIfDue();
-            });
+        .whenComplete((ledger, failure) -> {
+          synchronized (this) {
+            changingRecord = false;
+            current = failure == null && !ended ? ledger : null;
+          }
+          if (failure != null) {
+            log.debug("Range {}: no shared ledger yet: {}", rangeId, failure.toString());
+          }
+          leaveIfDue();
+        });
   }
 
   private CompletableFuture<SharedLedger> nameInRecord(SharedLedger ledger) {
@@ -266,15 +265,11 @@ final class SmallEntryWriter {
     return record
         .change(range -> isEnded() ? range : range.toBuilder().setSharedLedger(use).build())
         .thenCompose(range -> ledger.confirm())
-        .thenCompose(
-            confirmed ->
-                record.change(
-                    range ->
-                        range.getSharedLedger().equals(use)
-                            ? range.toBuilder()
-                                .setSharedLedger(use.toBuilder().setInUse(true))
-                                .build()
-                            : range))
+        .thenCompose(confirmed ->
+            record.change(range ->
+                range.getSharedLedger().equals(use)
+                    ? range.toBuilder().setSharedLedger(use.toBuilder().setInUse(true)).build()
+                    : range))
         .thenApply(range -> ledger);
   }
 
@@ -297,19 +292,18 @@ final class SmallEntryWriter {
     }
     flushTail()
         .thenCompose(done -> record.change(SmallEntryWriter::withoutLedger))
-        .whenComplete(
-            (updated, failure) -> {
-              // Deregister before sharing can restart, which might pick the same ledger.
-              if (failure == null) {
-                ledgers.left(leaving, this);
-              } else if (isEnded()) {
-                ledgers.lost(leaving, this);
-              }
-              synchronized (this) {
-                changingRecord = false;
-                referenced = failure != null && !ended ? leaving : null;
-              }
-            });
+        .whenComplete((updated, failure) -> {
+          // Deregister before sharing can restart, which might pick the same ledger.
+          if (failure == null) {
+            ledgers.left(leaving, this);
+          } else if (isEnded()) {
+            ledgers.lost(leaving, this);
+          }
+          synchronized (this) {
+            changingRecord = false;
+            referenced = failure != null && !ended ? leaving : null;
+          }
+        });
   }
 
   private static RangeRecord withoutLedger(RangeRecord range) {

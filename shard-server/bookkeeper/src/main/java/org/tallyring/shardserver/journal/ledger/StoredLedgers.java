@@ -64,10 +64,9 @@ final class StoredLedgers implements StoredJournal {
             .orElseThrow();
     return ledgers
         .read(reference.getLedgerId())
-        .thenCompose(
-            ledger ->
-                SnapshotLedger.read(ledger, reference, Runnable::run)
-                    .whenComplete((read, failure) -> ledger.closeAsync()));
+        .thenCompose(ledger ->
+            SnapshotLedger.read(ledger, reference, Runnable::run)
+                .whenComplete((read, failure) -> ledger.closeAsync()));
   }
 
   @Override
@@ -104,13 +103,12 @@ final class StoredLedgers implements StoredJournal {
         Math.min(last, first + ChunkedReader.entriesPerChunk(ledger, ChunkedReader.CHUNK_BYTES));
     return ledger
         .readUnconfirmedAsync(first, end)
-        .thenCompose(
-            entries -> {
-              List<StoredEntry> selected = selected(segment, entries, position, upTo);
-              return selected.isEmpty()
-                  ? after(end < last ? Position.afterEntry(segment, end) : next(segment), upTo)
-                  : CompletableFuture.completedFuture(selected);
-            });
+        .thenCompose(entries -> {
+          List<StoredEntry> selected = selected(segment, entries, position, upTo);
+          return selected.isEmpty()
+              ? after(end < last ? Position.afterEntry(segment, end) : next(segment), upTo)
+              : CompletableFuture.completedFuture(selected);
+        });
   }
 
   private static Position next(long segment) {

@@ -73,11 +73,8 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
       registration = client;
       if (configuration.getClientRole().equals(ClientConfiguration.CLIENT_ROLE_SYSTEM)) {
         // This is auto-recovery, whose copies such a bookie rejects.
-        avoid(
-            bookie ->
-                BookieZone.properties(client, bookie)
-                    .filter(PublishedDisk::isAlmostFull)
-                    .isPresent());
+        avoid(bookie ->
+            BookieZone.properties(client, bookie).filter(PublishedDisk::isAlmostFull).isPresent());
       }
     }
     return this;

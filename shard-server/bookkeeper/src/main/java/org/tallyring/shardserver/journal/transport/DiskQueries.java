@@ -52,11 +52,10 @@ public final class DiskQueries {
     Map<String, DiskSpace> reports = new ConcurrentHashMap<>();
     return CompletableFuture.allOf(
             bookies.stream()
-                .map(
-                    id ->
-                        query(client, id)
-                            .thenAccept(
-                                found -> found.ifPresent(disk -> reports.put(id.toString(), disk))))
+                .map(id ->
+                    query(client, id)
+                        .thenAccept(
+                            found -> found.ifPresent(disk -> reports.put(id.toString(), disk))))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> reports);
   }

@@ -173,12 +173,11 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
     /** Reports a failure only if the entry still waits, since even a late one fails the ledger. */
     void withhold(int code) {
       CompletableFuture.delayedExecutor(ACK_QUORUM_SECONDS, TimeUnit.SECONDS, executor)
-          .execute(
-              () -> {
-                if (!ReroutedBookKeeper.hasEnded(append)) {
-                  callback.accept(code);
-                }
-              });
+          .execute(() -> {
+            if (!ReroutedBookKeeper.hasEnded(append)) {
+              callback.accept(code);
+            }
+          });
     }
 
     boolean shouldAbandon() {
@@ -189,12 +188,11 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
     /** Queues behind the responses that have arrived, in case only the ledger's thread is slow. */
     void abandon() {
-      executor.execute(
-          () -> {
-            if (detector.shouldAvoid(bookie)) {
-              complete(BKException.Code.TimeoutException);
-            }
-          });
+      executor.execute(() -> {
+        if (detector.shouldAvoid(bookie)) {
+          complete(BKException.Code.TimeoutException);
+        }
+      });
     }
 
     private void complete(int code) {

@@ -80,12 +80,11 @@ final class ResilientRegistrationClient implements RegistrationClient {
       listeners.add(listener);
       return addWatch
           .apply(listener)
-          .whenComplete(
-              (done, failure) -> {
-                if (failure != null) {
-                  unwatch(listener);
-                }
-              });
+          .whenComplete((done, failure) -> {
+            if (failure != null) {
+              unwatch(listener);
+            }
+          });
     }
 
     void unwatch(RegistrationListener listener) {
@@ -113,17 +112,16 @@ final class ResilientRegistrationClient implements RegistrationClient {
       }
       CompletableFuture.completedFuture(this)
           .thenCompose(BookieList::poll)
-          .whenComplete(
-              (found, failure) -> {
-                pollInFlight.set(false);
-                if (failure == null && isMissed(found.getValue())) {
-                  log.info(
-                      "The watch on the {} bookies missed a change; the current set is {}",
-                      name,
-                      found.getValue());
-                  listeners.forEach(listener -> listener.onBookiesChanged(found));
-                }
-              });
+          .whenComplete((found, failure) -> {
+            pollInFlight.set(false);
+            if (failure == null && isMissed(found.getValue())) {
+              log.info(
+                  "The watch on the {} bookies missed a change; the current set is {}",
+                  name,
+                  found.getValue());
+              listeners.forEach(listener -> listener.onBookiesChanged(found));
+            }
+          });
     }
 
     /** Reads the list with a timeout, because the response can be lost like the watch. */

@@ -117,11 +117,10 @@ final class ServerSelectorTest {
         await().until(() -> session.getState().isConnected());
         String sender = ".*SendThread\\(.*:" + server.getPort() + "\\)";
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(Thread.getAllStackTraces().keySet())
-                        .filteredOn(thread -> thread.getName().matches(sender))
-                        .hasSize(1));
+            .untilAsserted(() ->
+                assertThat(Thread.getAllStackTraces().keySet())
+                    .filteredOn(thread -> thread.getName().matches(sender))
+                    .hasSize(1));
       } finally {
         session.close();
       }

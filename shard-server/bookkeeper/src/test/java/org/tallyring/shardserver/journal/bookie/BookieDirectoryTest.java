@@ -195,11 +195,10 @@ final class BookieDirectoryTest {
     Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
     try (LocalBookies another = new LocalBookies(elsewhere)) {
       another.startBookie("bookie-1");
-      assertThatThrownBy(
-              () ->
-                  JournalBookie.start(
-                      BookieSettings.embedded(
-                          home, another.zooKeeper.getConnectString(), AUTOMATIC_RESERVE)))
+      assertThatThrownBy(() ->
+              JournalBookie.start(
+                  BookieSettings.embedded(
+                      home, another.zooKeeper.getConnectString(), AUTOMATIC_RESERVE)))
           .hasMessageContaining("data of another cluster");
     }
     use(home);

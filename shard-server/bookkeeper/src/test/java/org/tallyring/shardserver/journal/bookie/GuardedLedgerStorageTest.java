@@ -205,11 +205,10 @@ final class GuardedLedgerStorageTest {
     Path log = file("0.log");
 
     await()
-        .untilAsserted(
-            () -> {
-              storage.followDisk(DISK, /* reclaim= */ true);
-              assertThat(log).doesNotExist();
-            });
+        .untilAsserted(() -> {
+          storage.followDisk(DISK, /* reclaim= */ true);
+          assertThat(log).doesNotExist();
+        });
 
     assertThat(recover()).isEqualTo(ENTRIES);
   }

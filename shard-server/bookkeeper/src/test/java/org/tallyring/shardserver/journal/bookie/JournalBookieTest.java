@@ -148,14 +148,13 @@ final class JournalBookieTest {
         CyclicBarrier together = new CyclicBarrier(4);
         List<CompletableFuture<JournalBookie>> starts =
             IntStream.rangeClosed(1, 4)
-                .mapToObj(
-                    number ->
-                        CompletableFuture.supplyAsync(
-                            () -> {
-                              await(together);
-                              return cluster.startBookie("bookie-" + number);
-                            },
-                            task -> new Thread(task).start()))
+                .mapToObj(number ->
+                    CompletableFuture.supplyAsync(
+                        () -> {
+                          await(together);
+                          return cluster.startBookie("bookie-" + number);
+                        },
+                        task -> new Thread(task).start()))
                 .toList();
         starts.forEach(CompletableFuture::join);
       }
@@ -190,10 +189,9 @@ final class JournalBookieTest {
       Set<Long> expired = zooKeeper.expireAllSessions();
 
       Awaitility.await()
-          .until(
-              () ->
-                  zooKeeper.hasEphemeral(REGISTRATIONS, expired)
-                      && zooKeeper.hasEphemeral(RECOVERY, expired));
+          .until(() ->
+              zooKeeper.hasEphemeral(REGISTRATIONS, expired)
+                  && zooKeeper.hasEphemeral(RECOVERY, expired));
       assertThat(bookie.stopped()).isNotDone();
     }
   }

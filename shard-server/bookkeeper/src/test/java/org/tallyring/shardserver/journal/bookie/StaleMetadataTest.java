@@ -107,11 +107,10 @@ final class StaleMetadataTest {
         GenerationFile file = new GenerationFile(settings.directory());
         long copied = file.read() + 1;
         Awaitility.await()
-            .until(
-                () -> {
-                  append(journal, "entry");
-                  return file.read() > copied;
-                });
+            .until(() -> {
+              append(journal, "entry");
+              return file.read() > copied;
+            });
       }
       assertThat(bookie.status().writable()).isTrue();
 

@@ -185,11 +185,10 @@ final class BlockCacheTest {
     assertThat(bounded.map(block(0)).capacity()).isEqualTo(BLOCK);
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return bounded.map(block(0)).hasRemaining();
-            });
+        .until(() -> {
+          System.gc();
+          return bounded.map(block(0)).hasRemaining();
+        });
   }
 
   @Test

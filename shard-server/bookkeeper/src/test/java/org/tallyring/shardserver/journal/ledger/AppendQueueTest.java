@@ -218,13 +218,12 @@ final class AppendQueueTest {
           int number = appended++;
           mixed
               .append(entry())
-              .whenComplete(
-                  (position, failure) -> {
-                    order.add(number);
-                    if (position != null) {
-                      positions.add(position);
-                    }
-                  });
+              .whenComplete((position, failure) -> {
+                order.add(number);
+                if (position != null) {
+                  positions.add(position);
+                }
+              });
         } else if (what < 55) {
           Ledger next = new Ledger();
           if (mixed.switchTo(new Segment(ledgers.size() + 1, next.handle(), QUORUM), () -> {})) {

@@ -457,12 +457,10 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     Set<Long> before = ledgers();
 
     journal.createHistoryFile();
-    store.happensBeforeNext(
-        () ->
-            store.happensBeforeNext(
-                () -> {
-                  throw new IllegalStateException("ZooKeeper is down");
-                }));
+    store.happensBeforeNext(() ->
+        store.happensBeforeNext(() -> {
+          throw new IllegalStateException("ZooKeeper is down");
+        }));
     assertThatThrownBy(() -> get(journal.snapshot(position, List.of(new byte[] {1}))))
         .hasMessageContaining("ZooKeeper is down");
     journal.discardPending(Set.of(installed.id()));

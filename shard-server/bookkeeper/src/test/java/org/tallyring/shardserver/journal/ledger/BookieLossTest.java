@@ -67,11 +67,10 @@ final class BookieLossTest {
      */
     List<String> reopen() {
       await()
-          .untilAsserted(
-              () -> {
-                replay = new RecordingReplay();
-                journal = open(replay);
-              });
+          .untilAsserted(() -> {
+            replay = new RecordingReplay();
+            journal = open(replay);
+          });
       return replay.state;
     }
 
@@ -118,10 +117,9 @@ final class BookieLossTest {
 
         cluster.bookies.get(1).close();
         await()
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> owner.reopen())
-                        .hasMessageContaining("1 of 3 bookies writable"));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> owner.reopen())
+                    .hasMessageContaining("1 of 3 bookies writable"));
         CompletableFuture<Void> available = new CompletableFuture<>();
         journals.onBookiesAvailable(() -> available.complete(null));
         cluster.startBookie("bookie-2");
@@ -156,11 +154,10 @@ final class BookieLossTest {
         }
         assertThat(owner.journal.epoch()).as("the journal was not lost").isEqualTo(idle.epoch());
         await()
-            .untilAsserted(
-                () -> {
-                  assertThat(lastEnsemble(client, 1)).containsOnly("bookie-2", "bookie-3");
-                  assertThat(lastEnsemble(client, 2)).containsOnly("bookie-2", "bookie-3");
-                });
+            .untilAsserted(() -> {
+              assertThat(lastEnsemble(client, 1)).containsOnly("bookie-2", "bookie-3");
+              assertThat(lastEnsemble(client, 2)).containsOnly("bookie-2", "bookie-3");
+            });
         assertThat(owner.reopen()).isEqualTo(owner.acknowledged).hasSize(21);
         assertThat(get(ledgers.recover(orphan.getId())).getLastAddConfirmed()).isZero();
         for (int i = 0; i < 10; i++) {
@@ -198,11 +195,10 @@ final class BookieLossTest {
 
         frozen.add(victim);
         await()
-            .until(
-                () -> {
-                  get(elsewhere.appendAsync(new byte[1]));
-                  return ((ZonePlacement) client.placement()).avoids(victim);
-                });
+            .until(() -> {
+              get(elsewhere.appendAsync(new byte[1]));
+              return ((ZonePlacement) client.placement()).avoids(victim);
+            });
 
         assertThat(new Owner(survivor).replay.state).isEqualTo(owner.acknowledged);
         assertThat(lastEnsemble(client, 1)).doesNotContain(victim.getId());
@@ -250,11 +246,10 @@ final class BookieLossTest {
           owner.append("entry-" + i);
         }
         await()
-            .until(
-                () -> {
-                  owner.append("x".repeat(1000));
-                  return owner.health().state() == JournalHealth.State.DEGRADED;
-                });
+            .until(() -> {
+              owner.append("x".repeat(1000));
+              return owner.health().state() == JournalHealth.State.DEGRADED;
+            });
         assertThat(owner.health().replicas()).isEqualTo(2);
 
         cluster.startBookie("bookie-1");

@@ -133,12 +133,9 @@ final class ReplicaCountTest {
     assertThat(margin.getWithoutZoneMap()).containsOnlyKeys(Set.copyOf(intact.values()));
     margin
         .getWithoutZoneMap()
-        .forEach(
-            (zone, left) ->
-                assertMargin(
-                    left,
-                    holders,
-                    Maps.filterValues(intact, other -> !other.equals(zone)).keySet()));
+        .forEach((zone, left) ->
+            assertMargin(
+                left, holders, Maps.filterValues(intact, other -> !other.equals(zone)).keySet()));
   }
 
   private static void assertMargin(int margin, List<Set<BookieId>> holders, Set<BookieId> running) {

@@ -84,12 +84,11 @@ final class SharedLedgersTest {
   private RangeJournal sharing(RangeJournals journals, int range, List<String> entries) {
     RangeJournal journal = open(journals, range, new RecordingReplay());
     await()
-        .until(
-            () -> {
-              entries.add("first-" + entries.size());
-              append(journal, entries.get(entries.size() - 1));
-              return store.record(range).getSharedLedger().getInUse();
-            });
+        .until(() -> {
+          entries.add("first-" + entries.size());
+          append(journal, entries.get(entries.size() - 1));
+          return store.record(range).getSharedLedger().getInUse();
+        });
     return journal;
   }
 
@@ -242,12 +241,11 @@ final class SharedLedgersTest {
       appendTo(journal, entries, "x".repeat(1024));
     }
     await()
-        .until(
-            () -> {
-              appendTo(journal, entries, "next");
-              long present = store.record(busy).getSharedLedger().getLedgerId();
-              return present != 0 && present != first;
-            });
+        .until(() -> {
+          appendTo(journal, entries, "next");
+          long present = store.record(busy).getSharedLedger().getLedgerId();
+          return present != 0 && present != first;
+        });
     await().until(() -> !exists(first));
 
     assertThat(taken(heir, busy)).isEqualTo(entries);
@@ -328,11 +326,10 @@ final class SharedLedgersTest {
     JournalFollower follower = heir.follow(range, "heir", replay, executor);
 
     await()
-        .untilAsserted(
-            () -> {
-              get(follower.advance());
-              assertThat(replay.state).hasSizeGreaterThanOrEqualTo(entries.size() - 32);
-            });
+        .untilAsserted(() -> {
+          get(follower.advance());
+          assertThat(replay.state).hasSizeGreaterThanOrEqualTo(entries.size() - 32);
+        });
 
     get(follower.take());
     assertThat(replay.state).isEqualTo(entries);

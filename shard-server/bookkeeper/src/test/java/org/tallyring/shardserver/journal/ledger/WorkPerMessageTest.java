@@ -102,18 +102,16 @@ final class WorkPerMessageTest {
               .recordStream();
       List<RecordStreamRequest> batches = batches(new RangeTable(ranges));
       await()
-          .until(
-              () -> {
-                send(call, batches);
-                return batches.stream()
-                    .allMatch(
-                        each ->
-                            cluster
-                                .ranges()
-                                .record(each.getBatch().getRangeId())
-                                .getSharedLedger()
-                                .getInUse());
-              });
+          .until(() -> {
+            send(call, batches);
+            return batches.stream()
+                .allMatch(each ->
+                    cluster
+                        .ranges()
+                        .record(each.getBatch().getRangeId())
+                        .getSharedLedger()
+                        .getInUse());
+          });
 
       responses = 0;
       bookieWrites.set(0);

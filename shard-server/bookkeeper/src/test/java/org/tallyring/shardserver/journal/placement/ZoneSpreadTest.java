@@ -91,10 +91,8 @@ final class ZoneSpreadTest {
       assertThat(new ZoneSpread(zones).isSpread(ensemble, bookies))
           .isEqualTo(
               all.stream()
-                  .noneMatch(
-                      other ->
-                          other.size() > own.size()
-                              || Collections.max(other) < Collections.max(own)));
+                  .noneMatch(other ->
+                      other.size() > own.size() || Collections.max(other) < Collections.max(own)));
     }
   }
 }

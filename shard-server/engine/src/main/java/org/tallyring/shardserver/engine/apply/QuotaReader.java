@@ -83,10 +83,8 @@ public final class QuotaReader {
   /** Whether a key TTL that is counted from a day would start before a quota's periods end. */
   public static boolean outlasts(int day, BucketWidth width, Quota quota, long nowMillis) {
     return QuotaResults.limits(quota).stream()
-        .anyMatch(
-            limit ->
-                QuotaPeriod.lastDay(
-                        QuotaPeriod.buckets(limit, width, nowMillis), limit.getLastMillis())
-                    > day);
+        .anyMatch(limit ->
+            QuotaPeriod.lastDay(QuotaPeriod.buckets(limit, width, nowMillis), limit.getLastMillis())
+                > day);
   }
 }

@@ -60,16 +60,15 @@ public final class StoredParts {
           && held.counts() == null
           && !(entry.blobs().isEmpty() && entry.ledgers().isEmpty())) {
         Supplier<NamespaceCounts> copy = state.namespaces.copy(held);
-        loads.add(
-            () -> {
-              try {
-                if (record == null || !unreadable.contains(record.file())) {
-                  list.add(copy.get());
-                }
-              } catch (HistoryException e) {
-                unreadable.add(Objects.requireNonNull(entry.record().location()).file());
-              }
-            });
+        loads.add(() -> {
+          try {
+            if (record == null || !unreadable.contains(record.file())) {
+              list.add(copy.get());
+            }
+          } catch (HistoryException e) {
+            unreadable.add(Objects.requireNonNull(entry.record().location()).file());
+          }
+        });
       }
     }
     return () -> {
@@ -91,21 +90,20 @@ public final class StoredParts {
       long until = pages.stream().mapToLong(BucketPages::archivedUntilMillis).max().orElse(0);
       pages.stream()
           .flatMap(each -> Stream.ofNullable(each.archive()))
-          .forEach(
-              archive ->
-                  add(
-                      new StoredPart(
-                          Kind.ARCHIVE,
-                          archive.id(),
-                          0,
-                          0,
-                          uid,
-                          name,
-                          metric.name(),
-                          false,
-                          null,
-                          until),
-                      blobs));
+          .forEach(archive ->
+              add(
+                  new StoredPart(
+                      Kind.ARCHIVE,
+                      archive.id(),
+                      0,
+                      0,
+                      uid,
+                      name,
+                      metric.name(),
+                      false,
+                      null,
+                      until),
+                  blobs));
       for (MetricBuckets buckets : namespace.metricTable().bucketsOf(metric)) {
         for (BucketCounts bucket : buckets.unpaged()) {
           for (Layer layer : bucket.exact().layers()) {

@@ -61,13 +61,12 @@ final class FrozenLayer implements Layer {
   public void forEachOf(int slot, CellConsumer consumer) {
     LabelSetStore store = sets;
     IntStream cellsOfKey = store == null ? IntStream.of(slot) : store.setsOf(slot);
-    cellsOfKey.forEach(
-        cell -> {
-          long count = counts.get(cell);
-          if (count != 0) {
-            consumer.accept(slot, store == null ? 0 : store.combination(cell), count);
-          }
-        });
+    cellsOfKey.forEach(cell -> {
+      long count = counts.get(cell);
+      if (count != 0) {
+        consumer.accept(slot, store == null ? 0 : store.combination(cell), count);
+      }
+    });
   }
 
   @Override
@@ -75,11 +74,10 @@ final class FrozenLayer implements Layer {
     long[] ids = new long[(int) cells()];
     long[] values = new long[ids.length];
     int[] size = {0};
-    forEach(
-        (slot, combination, count) -> {
-          ids[size[0]] = CellCursor.cellOf(slot, combination);
-          values[size[0]++] = count;
-        });
+    forEach((slot, combination, count) -> {
+      ids[size[0]] = CellCursor.cellOf(slot, combination);
+      values[size[0]++] = count;
+    });
     if (sets != null) {
       sort(ids, values);
     }

@@ -25,15 +25,13 @@ final class FrozenSummary implements Layer {
     Index() {
       ids = new long[summary.entries()];
       positions = LongStream.range(0, ids.length).toArray();
-      summary.forEachCell(
-          (cell, slot) -> {
-            ids[cells.size()] =
-                sets != null
-                    ? CellCursor.cellOf(sets.keySlot(slot), sets.combination(slot))
-                    : CellCursor.cellOf(
-                        slot, summary.storesKeys() ? (int) previous + cells.size() : 0);
-            cells.add(cell);
-          });
+      summary.forEachCell((cell, slot) -> {
+        ids[cells.size()] =
+            sets != null
+                ? CellCursor.cellOf(sets.keySlot(slot), sets.combination(slot))
+                : CellCursor.cellOf(slot, summary.storesKeys() ? (int) previous + cells.size() : 0);
+        cells.add(cell);
+      });
       if (sets != null) {
         FrozenLayer.sort(ids, positions);
       }

@@ -74,11 +74,10 @@ final class FrozenValues implements Layer {
     long[] ids = new long[cells.size()];
     long[] slots = new long[ids.length];
     int[] size = {0};
-    cells.visitAll(
-        (slot, value, time, order) -> {
-          ids[size[0]] = CellCursor.cellOf(keySlot(slot), combination(slot));
-          slots[size[0]++] = slot;
-        });
+    cells.visitAll((slot, value, time, order) -> {
+      ids[size[0]] = CellCursor.cellOf(keySlot(slot), combination(slot));
+      slots[size[0]++] = slot;
+    });
     if (sets != null) {
       FrozenLayer.sort(ids, slots);
     }

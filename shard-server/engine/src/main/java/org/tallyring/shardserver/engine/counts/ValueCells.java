@@ -117,17 +117,16 @@ public final class ValueCells implements ExactCounts {
 
   /** Visits all values by ascending slot. */
   void visitAll(Visitor visitor) {
-    pages.forEach(
-        (number, page) -> {
-          int at = 0;
-          for (long left = page.present; left != 0; left &= left - 1, at += FIELDS) {
-            visitor.accept(
-                number << PAGE_BITS | Long.numberOfTrailingZeros(left),
-                page.fields[at],
-                page.fields[at + 1],
-                page.fields[at + 2]);
-          }
-        });
+    pages.forEach((number, page) -> {
+      int at = 0;
+      for (long left = page.present; left != 0; left &= left - 1, at += FIELDS) {
+        visitor.accept(
+            number << PAGE_BITS | Long.numberOfTrailingZeros(left),
+            page.fields[at],
+            page.fields[at + 1],
+            page.fields[at + 2]);
+      }
+    });
   }
 
   @Override

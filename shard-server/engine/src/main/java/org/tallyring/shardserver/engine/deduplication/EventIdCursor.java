@@ -53,11 +53,10 @@ abstract class EventIdCursor {
     private record Input(EventIdCursor cursor, int age) {}
 
     private final PriorityQueue<Input> inputs =
-        new PriorityQueue<>(
-            (one, other) -> {
-              int order = compare(one.cursor, other.cursor);
-              return order != 0 ? order : Integer.compare(one.age, other.age);
-            });
+        new PriorityQueue<>((one, other) -> {
+          int order = compare(one.cursor, other.cursor);
+          return order != 0 ? order : Integer.compare(one.age, other.age);
+        });
     private final int expiredBefore;
 
     Union(List<? extends EventIdRun> runs, int expiredBefore) {

@@ -66,11 +66,10 @@ public final class RejectionTable {
 
   /** Moves later times back to a time. */
   public void rewind(long timeMillis) {
-    rejections.replaceAll(
-        (attempt, each) ->
-            each.toBuilder()
-                .setRejectedAtMillis(Math.min(each.getRejectedAtMillis(), timeMillis))
-                .build());
+    rejections.replaceAll((attempt, each) ->
+        each.toBuilder()
+            .setRejectedAtMillis(Math.min(each.getRejectedAtMillis(), timeMillis))
+            .build());
   }
 
   /** Whether a rejection expired a sweep interval ago, so that clock entries stay as rare. */

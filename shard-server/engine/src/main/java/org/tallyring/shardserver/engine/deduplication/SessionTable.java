@@ -160,20 +160,19 @@ public final class SessionTable {
     purge();
     long swept = Math.min(sweptAtMillis, timeMillis);
     frozen()
-        .forEach(
-            session -> {
-              long latest = isExpired(session) ? swept - IDLE_MILLIS - 1 : timeMillis;
-              if (session.appliedAtMillis() > latest) {
-                sessions.put(
-                    new Session(
-                        session.id(),
-                        session.namespaceUid(),
-                        session.sequence(),
-                        latest,
-                        session.fingerprint(),
-                        session.results()));
-              }
-            });
+        .forEach(session -> {
+          long latest = isExpired(session) ? swept - IDLE_MILLIS - 1 : timeMillis;
+          if (session.appliedAtMillis() > latest) {
+            sessions.put(
+                new Session(
+                    session.id(),
+                    session.namespaceUid(),
+                    session.sequence(),
+                    latest,
+                    session.fingerprint(),
+                    session.results()));
+          }
+        });
     sweptAtMillis = swept;
     deletedBeforeMillis = Long.MIN_VALUE;
   }
@@ -229,12 +228,11 @@ public final class SessionTable {
 
   /** Visits all sessions that are not deleted, in id order. */
   public void forEach(Consumer<Session> visitor) {
-    sessions.forEach(
-        session -> {
-          if (!isDeleted(session)) {
-            visitor.accept(session);
-          }
-        });
+    sessions.forEach(session -> {
+      if (!isDeleted(session)) {
+        visitor.accept(session);
+      }
+    });
   }
 
   /** Restores a session from a snapshot. */

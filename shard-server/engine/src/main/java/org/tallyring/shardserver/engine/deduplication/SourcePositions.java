@@ -167,35 +167,33 @@ public final class SourcePositions {
   public List<SourcePosition.Builder> positions(
       GetSourcePositionsRequest request, List<String> metrics) {
     List<SourcePosition.Builder> positions = new ArrayList<>();
-    parts.forEach(
-        (part, byMetric) -> {
-          boolean isOther = !part.source.equals(request.getSource());
-          if ((isOther && !request.getAllSources())
-              || !part.part.startsWith(request.getPartPrefix())) {
-            return;
-          }
-          long highest =
-              byMetric.values().stream().mapToLong(PartPosition::ofAllKeys).max().orElse(NOTHING);
-          List<Long> restored =
-              byMetric.values().stream().flatMap(each -> each.restored().stream()).toList();
-          if (highest != NOTHING || !restored.isEmpty()) {
-            SourcePosition.Builder position =
-                SourcePosition.newBuilder().setPart(part.part).setPosition(highest);
-            position.addAllRestoredPositions(restored).setOtherSource(isOther ? part.source : "");
-            for (String metric : metrics) {
-              long shared = ofAllKeys(shared(part, metric));
-              long own = Math.max(shared, ofAllKeys(byMetric.get(metric)));
-              if (own != NOTHING) {
-                MetricPosition.Builder ofMetric =
-                    position.addByMetricBuilder().setMetric(metric).setPosition(own);
-                if (shared != NOTHING) {
-                  ofMetric.setSharedPosition(shared);
-                }
-              }
+    parts.forEach((part, byMetric) -> {
+      boolean isOther = !part.source.equals(request.getSource());
+      if ((isOther && !request.getAllSources()) || !part.part.startsWith(request.getPartPrefix())) {
+        return;
+      }
+      long highest =
+          byMetric.values().stream().mapToLong(PartPosition::ofAllKeys).max().orElse(NOTHING);
+      List<Long> restored =
+          byMetric.values().stream().flatMap(each -> each.restored().stream()).toList();
+      if (highest != NOTHING || !restored.isEmpty()) {
+        SourcePosition.Builder position =
+            SourcePosition.newBuilder().setPart(part.part).setPosition(highest);
+        position.addAllRestoredPositions(restored).setOtherSource(isOther ? part.source : "");
+        for (String metric : metrics) {
+          long shared = ofAllKeys(shared(part, metric));
+          long own = Math.max(shared, ofAllKeys(byMetric.get(metric)));
+          if (own != NOTHING) {
+            MetricPosition.Builder ofMetric =
+                position.addByMetricBuilder().setMetric(metric).setPosition(own);
+            if (shared != NOTHING) {
+              ofMetric.setSharedPosition(shared);
             }
-            positions.add(position);
           }
-        });
+        }
+        positions.add(position);
+      }
+    });
     return positions;
   }
 
@@ -219,17 +217,15 @@ public final class SourcePositions {
   /** All positions, in their snapshot form. */
   public List<SnapshotSourcePosition> stored() {
     List<SnapshotSourcePosition> stored = new ArrayList<>();
-    parts.forEach(
-        (part, byMetric) ->
-            byMetric.forEach(
-                (metric, position) ->
-                    position.store(
-                        SnapshotSourcePosition.newBuilder()
-                            .setSource(part.source)
-                            .setPart(part.part)
-                            .setMetric(metric)
-                            .addAllSharedBy(metric.equals(SHARED) ? sharedBy : List.of()),
-                        stored::add)));
+    parts.forEach((part, byMetric) ->
+        byMetric.forEach((metric, position) ->
+            position.store(
+                SnapshotSourcePosition.newBuilder()
+                    .setSource(part.source)
+                    .setPart(part.part)
+                    .setMetric(metric)
+                    .addAllSharedBy(metric.equals(SHARED) ? sharedBy : List.of()),
+                stored::add)));
     return stored;
   }
 

@@ -111,31 +111,28 @@ public final class EventLog {
 
   /** Logs that a metric dropped entries to stay within its bounds. */
   public void pruned(String namespace, String metric, long entries) {
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_PRUNED, namespace)
-                .setMetric(metric)
-                .setPruned(Pruned.newBuilder().setEntries(entries)));
+    add(() ->
+        event(EventKind.EVENT_KIND_PRUNED, namespace)
+            .setMetric(metric)
+            .setPruned(Pruned.newBuilder().setEntries(entries)));
   }
 
   public void strategySwapped(String namespace, String metric, String from, String to) {
     if (Sampling.isDigitMetric(metric)) {
       return;
     }
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_STRATEGY_SWAPPED, namespace)
-                .setMetric(metric)
-                .setStrategySwapped(StrategySwapped.newBuilder().setFrom(from).setTo(to)));
+    add(() ->
+        event(EventKind.EVENT_KIND_STRATEGY_SWAPPED, namespace)
+            .setMetric(metric)
+            .setStrategySwapped(StrategySwapped.newBuilder().setFrom(from).setTo(to)));
   }
 
   /** Logs that a metric's strategy restarted with empty state. */
   public void strategyReset(String namespace, String metric, String strategy) {
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_STRATEGY_RESET, namespace)
-                .setMetric(metric)
-                .setStrategyReset(StrategyReset.newBuilder().setStrategy(strategy)));
+    add(() ->
+        event(EventKind.EVENT_KIND_STRATEGY_RESET, namespace)
+            .setMetric(metric)
+            .setStrategyReset(StrategyReset.newBuilder().setStrategy(strategy)));
   }
 
   /** Logs that a window with counts became final. */
@@ -143,15 +140,14 @@ public final class EventLog {
     if (Sampling.isDigitMetric(metric)) {
       return;
     }
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_WINDOW_SEALED, namespace)
-                .setMetric(metric)
-                .setWindowSealed(
-                    WindowSealed.newBuilder()
-                        .setWindowValue(SnapshotFormat.numberOf(window.level()))
-                        .setStartMillis(window.startMillis())
-                        .setEndMillis(window.endMillis())));
+    add(() ->
+        event(EventKind.EVENT_KIND_WINDOW_SEALED, namespace)
+            .setMetric(metric)
+            .setWindowSealed(
+                WindowSealed.newBuilder()
+                    .setWindowValue(SnapshotFormat.numberOf(window.level()))
+                    .setStartMillis(window.startMillis())
+                    .setEndMillis(window.endMillis())));
   }
 
   /** Logs that a late batch changed a final window. */
@@ -159,16 +155,15 @@ public final class EventLog {
     if (Sampling.isDigitMetric(metric)) {
       return;
     }
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_WINDOW_CORRECTED, namespace)
-                .setMetric(metric)
-                .setWindowCorrected(
-                    WindowCorrected.newBuilder()
-                        .setWindowValue(SnapshotFormat.numberOf(window.level()))
-                        .setStartMillis(window.startMillis())
-                        .setEndMillis(window.endMillis())
-                        .setRevision(revision)));
+    add(() ->
+        event(EventKind.EVENT_KIND_WINDOW_CORRECTED, namespace)
+            .setMetric(metric)
+            .setWindowCorrected(
+                WindowCorrected.newBuilder()
+                    .setWindowValue(SnapshotFormat.numberOf(window.level()))
+                    .setStartMillis(window.startMillis())
+                    .setEndMillis(window.endMillis())
+                    .setRevision(revision)));
   }
 
   /** Logs that a rule fired, or that its incident has ended. */
@@ -197,30 +192,27 @@ public final class EventLog {
 
   /** Logs that a definition took effect. */
   public void metricsUpdated(String namespace, long revision) {
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_METRICS_UPDATED, namespace)
-                .setMetricsUpdated(MetricsUpdated.newBuilder().setRevision(revision)));
+    add(() ->
+        event(EventKind.EVENT_KIND_METRICS_UPDATED, namespace)
+            .setMetricsUpdated(MetricsUpdated.newBuilder().setRevision(revision)));
   }
 
   /** Logs that a namespace was restored from a named snapshot. */
   public void snapshotRestored(String namespace, String snapshot, long keys) {
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_SNAPSHOT_RESTORED, namespace)
-                .setSnapshotRestored(
-                    SnapshotRestored.newBuilder().setSnapshot(snapshot).setKeys(keys)));
+    add(() ->
+        event(EventKind.EVENT_KIND_SNAPSHOT_RESTORED, namespace)
+            .setSnapshotRestored(
+                SnapshotRestored.newBuilder().setSnapshot(snapshot).setKeys(keys)));
   }
 
   /** Logs that a named snapshot is complete. */
   public void snapshotTaken(SnapshotCompleted snapshot) {
-    add(
-        () ->
-            event(EventKind.EVENT_KIND_SNAPSHOT_TAKEN, snapshot.getNamespace())
-                .setSnapshotTaken(
-                    SnapshotTaken.newBuilder()
-                        .setSnapshot(snapshot.getSnapshot())
-                        .setKeys(snapshot.getKeys())));
+    add(() ->
+        event(EventKind.EVENT_KIND_SNAPSHOT_TAKEN, snapshot.getNamespace())
+            .setSnapshotTaken(
+                SnapshotTaken.newBuilder()
+                    .setSnapshot(snapshot.getSnapshot())
+                    .setKeys(snapshot.getKeys())));
   }
 
   /** Removes the threshold events of deleted keys, which snapshots would otherwise retain. */

@@ -59,8 +59,7 @@ public record EventQuery(
 
   boolean wantsOthers() {
     return kinds.stream()
-        .anyMatch(
-            kind ->
-                !ThresholdEvents.KINDS.contains(kind) && kind != EventKind.EVENT_KIND_HIT_RECORDED);
+        .anyMatch(kind ->
+            !ThresholdEvents.KINDS.contains(kind) && kind != EventKind.EVENT_KIND_HIT_RECORDED);
   }
 }

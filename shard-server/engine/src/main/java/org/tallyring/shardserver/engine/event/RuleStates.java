@@ -78,10 +78,9 @@ public final class RuleStates {
   public List<RuleState> unresolved() {
     return states.values().stream()
         .filter(state -> !Rules.isScheduled(state.head.getRule()))
-        .filter(
-            state ->
-                state.incidents.stream()
-                    .anyMatch(each -> each.getStatus() != Incident.Status.STATUS_LEVEL))
+        .filter(state ->
+            state.incidents.stream()
+                .anyMatch(each -> each.getStatus() != Incident.Status.STATUS_LEVEL))
         .map(State::toProto)
         .toList();
   }
@@ -125,10 +124,9 @@ public final class RuleStates {
         && (hasScheduledRule()
             || states.values().stream()
                 .flatMap(state -> state.incidents.stream())
-                .anyMatch(
-                    each ->
-                        each.getStatus() == Incident.Status.STATUS_OPEN
-                            && each.getStartMillis() <= uptimes.getLast().getEndMillis()));
+                .anyMatch(each ->
+                    each.getStatus() == Incident.Status.STATUS_OPEN
+                        && each.getStartMillis() <= uptimes.getLast().getEndMillis()));
   }
 
   private State forWriting(String namespace, ThresholdRule rule) {
@@ -265,12 +263,11 @@ public final class RuleStates {
               .setNamespace(state.head.getNamespace())
               .setRule(ThresholdRule.newBuilder().setName(state.head.getRule().getName()))
               .build();
-      state.incidents.forEach(
-          incident ->
-              parts.add(
-                  SnapshotEvents.newBuilder()
-                      .addRuleStates(named.toBuilder().addIncidents(incident))
-                      .build()));
+      state.incidents.forEach(incident ->
+          parts.add(
+              SnapshotEvents.newBuilder()
+                  .addRuleStates(named.toBuilder().addIncidents(incident))
+                  .build()));
     }
     return parts;
   }

@@ -34,12 +34,11 @@ public final class DailyLabelLimits {
   /** Appends a label without values. */
   public void addLabel() {
     labels++;
-    days.replaceAll(
-        (start, day) -> {
-          int[][] longer = Arrays.copyOf(day, labels);
-          longer[labels - 1] = NONE;
-          return longer;
-        });
+    days.replaceAll((start, day) -> {
+      int[][] longer = Arrays.copyOf(day, labels);
+      longer[labels - 1] = NONE;
+      return longer;
+    });
   }
 
   /** The values of a day, to pass to the methods below. */
@@ -83,14 +82,13 @@ public final class DailyLabelLimits {
 
   /** Visits all labels that have values, by day. */
   public void forEach(Visitor visitor) {
-    days.forEach(
-        (start, day) -> {
-          for (int label = 0; label < labels; label++) {
-            if (day[label].length > 0) {
-              visitor.visit(start, label, day[label]);
-            }
-          }
-        });
+    days.forEach((start, day) -> {
+      for (int label = 0; label < labels; label++) {
+        if (day[label].length > 0) {
+          visitor.visit(start, label, day[label]);
+        }
+      }
+    });
   }
 
   /**

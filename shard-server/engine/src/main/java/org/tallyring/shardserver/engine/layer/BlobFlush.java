@@ -130,16 +130,14 @@ public final class BlobFlush {
         return;
       }
       finished.finish();
-      offsets.forEach(
-          (blob, offset) -> {
-            var location =
-                new Blob.Location(history.files(), finished.id(), finished.size(), offset);
-            if (created.contains(blob)) {
-              blob.moveTo(location);
-            } else {
-              moves.put(blob, location);
-            }
-          });
+      offsets.forEach((blob, offset) -> {
+        var location = new Blob.Location(history.files(), finished.id(), finished.size(), offset);
+        if (created.contains(blob)) {
+          blob.moveTo(location);
+        } else {
+          moves.put(blob, location);
+        }
+      });
       offsets.clear();
       file = null;
     }

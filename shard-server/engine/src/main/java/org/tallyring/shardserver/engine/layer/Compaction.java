@@ -42,12 +42,11 @@ final class Compaction {
    */
   Set<Long> choose(boolean purge) {
     Set<Long> rewritten = new HashSet<>();
-    fileBytes.forEach(
-        (file, size) -> {
-          if ((purge ? 1 : 2) * liveBytes.getOrDefault(file, 0L) < size) {
-            rewritten.add(file);
-          }
-        });
+    fileBytes.forEach((file, size) -> {
+      if ((purge ? 1 : 2) * liveBytes.getOrDefault(file, 0L) < size) {
+        rewritten.add(file);
+      }
+    });
     for (int tier = 0; tier < TIER_BYTES.length; tier++) {
       long from = tier == 0 ? 0 : TIER_BYTES[tier - 1];
       long to = TIER_BYTES[tier];

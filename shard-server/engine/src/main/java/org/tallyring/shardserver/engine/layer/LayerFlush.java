@@ -95,16 +95,13 @@ public final class LayerFlush {
           .flatMap(layer -> Stream.ofNullable(baseOf(layer).reference()))
           // A blob has one namespace, and a restored one can have the id of another.
           .filter(stored -> !Blob.isBlob(stored.getFile()))
-          .forEach(
-              stored -> {
-                total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);
-                flush.foreignBytes.merge(stored.getFile(), (long) -stored.getLength(), Long::sum);
-              });
+          .forEach(stored -> {
+            total.merge(stored.getFile(), (long) stored.getLength(), Long::sum);
+            flush.foreignBytes.merge(stored.getFile(), (long) -stored.getLength(), Long::sum);
+          });
     }
-    flushes.forEach(
-        flush ->
-            flush.foreignBytes.replaceAll(
-                (file, minusOwn) -> total.getOrDefault(file, 0L) + minusOwn));
+    flushes.forEach(flush ->
+        flush.foreignBytes.replaceAll((file, minusOwn) -> total.getOrDefault(file, 0L) + minusOwn));
   }
 
   /** Writes the files. Blocks. */
@@ -292,17 +289,13 @@ public final class LayerFlush {
       HistoryFileWriter finished = file;
       if (finished != null) {
         finished.finish();
-        written.forEach(
-            (input, reference) ->
-                replacements.put(
-                    input,
-                    List.of(
-                        new StoredLayer(
-                            files,
-                            reference
-                                .setFile(finished.id())
-                                .setFileBytes(finished.size())
-                                .build()))));
+        written.forEach((input, reference) ->
+            replacements.put(
+                input,
+                List.of(
+                    new StoredLayer(
+                        files,
+                        reference.setFile(finished.id()).setFileBytes(finished.size()).build()))));
         written.clear();
         file = null;
       }

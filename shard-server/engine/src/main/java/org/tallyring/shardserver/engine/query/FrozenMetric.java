@@ -190,22 +190,19 @@ final class FrozenMetric implements MetricCells {
     if (indexes == null) {
       layered.layers().forEach(visitor);
     } else if (indexes.size() <= LOOKUPS_PER_SCAN) {
-      indexes.forEach(
-          (slot, index) ->
-              layered
-                  .layers()
-                  .forEachOf(
-                      slot,
-                      (same, combination, count) -> visitor.accept(index, combination, count)));
+      indexes.forEach((slot, index) ->
+          layered
+              .layers()
+              .forEachOf(
+                  slot, (same, combination, count) -> visitor.accept(index, combination, count)));
     } else {
       layered
           .layers()
-          .forEach(
-              (slot, combination, count) -> {
-                if (indexes.containsKey(slot)) {
-                  visitor.accept(index(slot), combination, count);
-                }
-              });
+          .forEach((slot, combination, count) -> {
+            if (indexes.containsKey(slot)) {
+              visitor.accept(index(slot), combination, count);
+            }
+          });
     }
   }
 

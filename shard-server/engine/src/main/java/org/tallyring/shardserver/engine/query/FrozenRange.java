@@ -83,9 +83,8 @@ final class FrozenRange implements RangeCounts {
     // The keys of heavy hitters have no slots in the namespace.
     Set<ByteString> sketched = new LinkedHashSet<>();
     scan.intervals()
-        .forEach(
-            interval ->
-                ranked.frequent(interval).entries().forEach(entry -> sketched.add(entry.key())));
+        .forEach(interval ->
+            ranked.frequent(interval).entries().forEach(entry -> sketched.add(entry.key())));
     int slots = scan.intervals().stream().anyMatch(ranked::hasExactCounts) ? stored.size() : 0;
     IntStream.range(0, slots).forEach(slot -> sketched.remove(storedKey(slot)));
     List<ByteString> others = List.copyOf(sketched);

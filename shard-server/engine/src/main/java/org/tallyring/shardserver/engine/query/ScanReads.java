@@ -49,17 +49,16 @@ public final class ScanReads {
     return namespace == null
         ? KeptBuckets.EVERYTHING
         : scan.bounds().keySet().stream()
-            .map(
-                metric ->
-                    namespace
-                        .retention()
-                        .kept(
-                            metric,
-                            namespace
-                                .bucketWidth(metric)
-                                .window(
-                                    WindowLevel.MINUTE,
-                                    namespace.bucketWidth(metric).start(WindowLevel.MINUTE, 0))))
+            .map(metric ->
+                namespace
+                    .retention()
+                    .kept(
+                        metric,
+                        namespace
+                            .bucketWidth(metric)
+                            .window(
+                                WindowLevel.MINUTE,
+                                namespace.bucketWidth(metric).start(WindowLevel.MINUTE, 0))))
             .reduce(KeptBuckets.EVERYTHING, KeptBuckets::and);
   }
 
@@ -67,13 +66,12 @@ public final class ScanReads {
   public List<CountsVersion> version(long namespaceUid, Scan scan) {
     List<CountsVersion> versions = new ArrayList<>();
     scan.bounds()
-        .forEach(
-            (metric, bounds) -> {
-              MetricCounts counts = state.metric(namespaceUid, metric);
-              if (counts != null) {
-                bounds.forEach(bound -> versions.add(counts.reads().version(bound)));
-              }
-            });
+        .forEach((metric, bounds) -> {
+          MetricCounts counts = state.metric(namespaceUid, metric);
+          if (counts != null) {
+            bounds.forEach(bound -> versions.add(counts.reads().version(bound)));
+          }
+        });
     return versions;
   }
 

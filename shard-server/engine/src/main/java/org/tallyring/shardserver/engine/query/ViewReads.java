@@ -250,12 +250,11 @@ public final class ViewReads {
         accepted.set(
             combination,
             filters.stream()
-                .allMatch(
-                    filter -> {
-                      int label = labels.indexOf(filter.getName());
-                      return FilterText.accepts(
-                          filter, label < 0 ? LabelRules.NONE : sets.value(combination, label));
-                    }));
+                .allMatch(filter -> {
+                  int label = labels.indexOf(filter.getName());
+                  return FilterText.accepts(
+                      filter, label < 0 ? LabelRules.NONE : sets.value(combination, label));
+                }));
       }
       return accepted.get(combination);
     };

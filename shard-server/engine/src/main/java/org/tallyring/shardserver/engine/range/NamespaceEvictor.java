@@ -303,12 +303,11 @@ public final class NamespaceEvictor {
     Objects.requireNonNull(held.counts).files().setFlushing(false);
     sizes.markStale(held);
     long version = held.version;
-    onInstall.accept(
-        () -> {
-          if (held.version == version) {
-            held.entry = entry.get();
-          }
-        });
+    onInstall.accept(() -> {
+      if (held.version == version) {
+        held.entry = entry.get();
+      }
+    });
     return entry;
   }
 

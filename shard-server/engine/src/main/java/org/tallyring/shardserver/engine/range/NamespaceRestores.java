@@ -130,10 +130,9 @@ public final class NamespaceRestores {
     Restore finished = byUid.remove(definition.getUid());
     byUid
         .values()
-        .removeIf(
-            other ->
-                other.counts.name().equals(definition.getName())
-                    && other.basedOnRevision < definition.getRevision());
+        .removeIf(other ->
+            other.counts.name().equals(definition.getName())
+                && other.basedOnRevision < definition.getRevision());
     return finished;
   }
 

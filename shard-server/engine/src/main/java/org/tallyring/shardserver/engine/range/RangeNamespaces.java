@@ -145,12 +145,11 @@ public final class RangeNamespaces {
   private void attach(HeldNamespace held, NamespaceCounts counts) {
     held.load(counts);
     evictor.noteLoad(held);
-    counts.onResize(
-        () -> {
-          if (holderOf(counts) != null) {
-            sizes.markStale(held);
-          }
-        });
+    counts.onResize(() -> {
+      if (holderOf(counts) != null) {
+        sizes.markStale(held);
+      }
+    });
     sizes.markStale(held);
   }
 

@@ -119,20 +119,18 @@ public final class WindowSealing {
         counts == null
             ? Objects.requireNonNull(held.entry()).unsealed()
             : unsealed(counts, untilMillis);
-    windows.forEach(
-        window -> {
-          int metric = (int) (window >> LEVEL_BITS) & ((1 << METRIC_BITS) - 1);
-          Interval interval =
-              interval(
-                  window, counts == null ? width : counts.metrics().get(metric).buckets().width());
-          if (interval.endMillis() > untilMillis && interval.endMillis() <= until) {
-            events.windowSealed(
-                held.name(),
-                counts == null
-                    ? held.report().counters().get(metric).metric()
-                    : counts.metrics().get(metric).name(),
-                interval);
-          }
-        });
+    windows.forEach(window -> {
+      int metric = (int) (window >> LEVEL_BITS) & ((1 << METRIC_BITS) - 1);
+      Interval interval =
+          interval(window, counts == null ? width : counts.metrics().get(metric).buckets().width());
+      if (interval.endMillis() > untilMillis && interval.endMillis() <= until) {
+        events.windowSealed(
+            held.name(),
+            counts == null
+                ? held.report().counters().get(metric).metric()
+                : counts.metrics().get(metric).name(),
+            interval);
+      }
+    });
   }
 }

@@ -74,25 +74,21 @@ final class EventPieces {
     namespace
         .thresholds()
         .windows()
-        .forEach(
-            evaluator ->
-                evaluator
-                    .fired()
-                    .forEach(
-                        (startMillis, slots) -> {
-                          List<Integer> copy = List.copyOf(slots);
-                          String rule = evaluator.rule().getName();
-                          steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
-                        }));
+        .forEach(evaluator ->
+            evaluator
+                .fired()
+                .forEach((startMillis, slots) -> {
+                  List<Integer> copy = List.copyOf(slots);
+                  String rule = evaluator.rule().getName();
+                  steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
+                }));
     namespace
         .thresholds()
         .spans()
-        .forEach(
-            evaluator -> {
-              FreezableTree<Long> firedSpans = evaluator.frozenTold();
-              steps.add(
-                  pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
-            });
+        .forEach(evaluator -> {
+          FreezableTree<Long> firedSpans = evaluator.frozenTold();
+          steps.add(pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
+        });
     return writer(steps, maxContentBytes);
   }
 
@@ -145,17 +141,16 @@ final class EventPieces {
 
   private void addFiredSpans(long namespaceUid, String rule, FreezableTree<Long> ends) {
     SnapshotToldSpans.Builder firedSpans = SnapshotToldSpans.newBuilder();
-    ends.forEach(
-        (slot, end) -> {
-          if (firedSpans.getSlotsCount() == 0 || bytes + FIRED_SPAN_BYTES > maxContentBytes) {
-            flushFiredSpans(firedSpans);
-            reserve(FIRED_BYTES + rule.length() + FIRED_SPAN_BYTES);
-            firedSpans.setNamespaceUid(namespaceUid).setRule(rule);
-          } else {
-            bytes += FIRED_SPAN_BYTES;
-          }
-          firedSpans.addSlots(slot).addEndsMillis(end);
-        });
+    ends.forEach((slot, end) -> {
+      if (firedSpans.getSlotsCount() == 0 || bytes + FIRED_SPAN_BYTES > maxContentBytes) {
+        flushFiredSpans(firedSpans);
+        reserve(FIRED_BYTES + rule.length() + FIRED_SPAN_BYTES);
+        firedSpans.setNamespaceUid(namespaceUid).setRule(rule);
+      } else {
+        bytes += FIRED_SPAN_BYTES;
+      }
+      firedSpans.addSlots(slot).addEndsMillis(end);
+    });
     flushFiredSpans(firedSpans);
   }
 

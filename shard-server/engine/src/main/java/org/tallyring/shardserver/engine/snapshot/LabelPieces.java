@@ -207,9 +207,8 @@ final class LabelPieces {
   static Consumer<Consumer<SnapshotPiece>> dictionary(
       int metricIndex, LabelSets.Frozen sets, DailyLabelLimits limits, int maxContentBytes) {
     List<Supplier<List<DayValues>>> days = new ArrayList<>();
-    limits.forEach(
-        (start, label, values) ->
-            days.add(() -> dayValues(start, label, values, maxContentBytes / VALUE_BYTES)));
+    limits.forEach((start, label, values) ->
+        days.add(() -> dayValues(start, label, values, maxContentBytes / VALUE_BYTES)));
     return pieces -> {
       SnapshotLabelDictionary.Builder piece =
           SnapshotLabelDictionary.newBuilder().setMetricIndex(metricIndex);

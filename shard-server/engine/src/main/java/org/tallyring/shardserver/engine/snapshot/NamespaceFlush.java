@@ -151,22 +151,21 @@ final class NamespaceFlush {
   /** Writes the keys that a metric's layers still hide. An erasure requires omitting all others. */
   void addDeletedNames(int metricIndex, List<DeletedNames> names, int maxContentBytes) {
     int perPiece = maxContentBytes / (KeyRules.MAX_LENGTH + 3);
-    parts.later(
-        pieces -> {
-          if (flushes && !layers.skippedFiles()) {
-            return;
-          }
-          for (DeletedNames deleted : names) {
-            SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
-            SnapshotLayers.Builder content = piece.getLayersBuilder().setMetricIndex(metricIndex);
-            content.setDeleted(deleted.toBuilder().clearKeys());
-            pieces.accept(piece.build());
-            for (List<ByteString> keys : Lists.partition(deleted.getKeysList(), perPiece)) {
-              content.setDeleted(
-                  DeletedNames.newBuilder().setNumber(deleted.getNumber()).addAllKeys(keys));
-              pieces.accept(piece.build());
-            }
-          }
-        });
+    parts.later(pieces -> {
+      if (flushes && !layers.skippedFiles()) {
+        return;
+      }
+      for (DeletedNames deleted : names) {
+        SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
+        SnapshotLayers.Builder content = piece.getLayersBuilder().setMetricIndex(metricIndex);
+        content.setDeleted(deleted.toBuilder().clearKeys());
+        pieces.accept(piece.build());
+        for (List<ByteString> keys : Lists.partition(deleted.getKeysList(), perPiece)) {
+          content.setDeleted(
+              DeletedNames.newBuilder().setNumber(deleted.getNumber()).addAllKeys(keys));
+          pieces.accept(piece.build());
+        }
+      }
+    });
   }
 }

@@ -218,13 +218,12 @@ public final class NamespaceSplit {
       start += length;
     }
     require(start == bytes.length, "the snapshot's keys are truncated");
-    keys.forEach(
-        (range, built) ->
-            sink.accept(
-                range,
-                SnapshotPiece.newBuilder()
-                    .setKeys(built.setKeys(buffers.of(range).toByteString()))
-                    .build()));
+    keys.forEach((range, built) ->
+        sink.accept(
+            range,
+            SnapshotPiece.newBuilder()
+                .setKeys(built.setKeys(buffers.of(range).toByteString()))
+                .build()));
   }
 
   private void addEventIds(SnapshotEventIds piece) {
@@ -264,13 +263,12 @@ public final class NamespaceSplit {
       start += length;
     }
     require(start == bytes.length, "the snapshot's ids are truncated");
-    ids.forEach(
-        (range, built) ->
-            sink.accept(
-                range,
-                SnapshotPiece.newBuilder()
-                    .setEventIds(built.setIds(buffers.of(range).toByteString()))
-                    .build()));
+    ids.forEach((range, built) ->
+        sink.accept(
+            range,
+            SnapshotPiece.newBuilder()
+                .setEventIds(built.setIds(buffers.of(range).toByteString()))
+                .build()));
   }
 
   private void addBucket(SnapshotBucket piece) {

@@ -163,14 +163,13 @@ public final class RangeCheckpoint {
       return false;
     }
     entries.add(source);
-    parts.later(
-        pieces -> {
-          DirectoryEntry entry = source.get();
-          write(entry.record(), maxContentBytes, pieces);
-          entry.blobs().forEach(blob -> write(blob, maxContentBytes, pieces));
-          parts.files.addAll(entry.ledgers());
-          pieces.accept(DirectoryPieces.write(entry));
-        });
+    parts.later(pieces -> {
+      DirectoryEntry entry = source.get();
+      write(entry.record(), maxContentBytes, pieces);
+      entry.blobs().forEach(blob -> write(blob, maxContentBytes, pieces));
+      parts.files.addAll(entry.ledgers());
+      pieces.accept(DirectoryPieces.write(entry));
+    });
     return true;
   }
 

@@ -45,13 +45,12 @@ final class SessionPieces {
     if (contentBytes > 0) {
       endPiece(pieces);
     }
-    sessions.forEach(
-        session -> {
-          if (!isInline(session)) {
-            RetainedResults.unpack(session)
-                .forEach((sequence, rows) -> writeResults(session.id(), sequence, rows, pieces));
-          }
-        });
+    sessions.forEach(session -> {
+      if (!isInline(session)) {
+        RetainedResults.unpack(session)
+            .forEach((sequence, rows) -> writeResults(session.id(), sequence, rows, pieces));
+      }
+    });
   }
 
   private static boolean isInline(Session session) {

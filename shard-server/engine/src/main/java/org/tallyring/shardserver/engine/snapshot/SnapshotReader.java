@@ -85,16 +85,15 @@ public final class SnapshotReader {
     SnapshotReader reader = new SnapshotReader(state);
     reader.headRead = true;
     blobs.forEach(reader.files::add);
-    packed.accept(
-        piece -> {
-          if (piece.hasNamespace()) {
-            reader.namespace = reader.readNamespace(piece.getNamespace());
-          } else if (piece.hasEvents()) {
-            EventPieces.readFired(piece.getEvents(), uid -> reader.currentNamespace());
-          } else {
-            reader.read(piece);
-          }
-        });
+    packed.accept(piece -> {
+      if (piece.hasNamespace()) {
+        reader.namespace = reader.readNamespace(piece.getNamespace());
+      } else if (piece.hasEvents()) {
+        EventPieces.readFired(piece.getEvents(), uid -> reader.currentNamespace());
+      } else {
+        reader.read(piece);
+      }
+    });
     return reader.currentNamespace();
   }
 

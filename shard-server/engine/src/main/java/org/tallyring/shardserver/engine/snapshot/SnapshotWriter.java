@@ -156,10 +156,8 @@ public final class SnapshotWriter {
   }
 
   private void writeEvents(Consumer<Consumer<SnapshotEvents>> events) {
-    parts.later(
-        pieces ->
-            events.accept(
-                piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
+    parts.later(pieces ->
+        events.accept(piece -> pieces.accept(SnapshotPiece.newBuilder().setEvents(piece).build())));
   }
 
   private void writeHead(EngineState state, int format, Set<Long> deletedUids) {
@@ -193,13 +191,12 @@ public final class SnapshotWriter {
     } else {
       // Loaded one at a time and off the writer, because all of them may not fit in the heap.
       Supplier<NamespaceCounts> copy = state.namespaces.copy(held);
-      parts.later(
-          pieces -> {
-            SnapshotWriter writer =
-                new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, wholeRange);
-            writer.writeNamespace(copy.get(), null);
-            writer.parts.forEachPiece(pieces);
-          });
+      parts.later(pieces -> {
+        SnapshotWriter writer =
+            new SnapshotWriter(maxChunkBytes, new CapturedSnapshot.Parts(), null, wholeRange);
+        writer.writeNamespace(copy.get(), null);
+        writer.parts.forEachPiece(pieces);
+      });
     }
   }
 
@@ -240,13 +237,12 @@ public final class SnapshotWriter {
           .addLateIncrements(metric.writer().lateIncrements())
           .addBeyondRetention(metric.writer().beyondRetention());
     }
-    parts.later(
-        pieces -> {
-          if (flush != null && flush.purgedDeletions() != NamespaceFiles.NEVER_PURGED) {
-            header.setPurgedDeletions(flush.purgedDeletions());
-          }
-          pieces.accept(SnapshotPiece.newBuilder().setNamespace(header).build());
-        });
+    parts.later(pieces -> {
+      if (flush != null && flush.purgedDeletions() != NamespaceFiles.NEVER_PURGED) {
+        header.setPurgedDeletions(flush.purgedDeletions());
+      }
+      pieces.accept(SnapshotPiece.newBuilder().setNamespace(header).build());
+    });
     writeSources(namespace.sources().stored());
     KeyPieces keys = new KeyPieces(namespace, !wholeRange);
     parts.later(pieces -> keys.write(maxContentBytes, pieces));

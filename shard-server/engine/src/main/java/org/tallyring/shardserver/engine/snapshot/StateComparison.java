@@ -89,18 +89,17 @@ public final class StateComparison {
             new CapturedSnapshot.Parts(),
             null,
             held -> !hasSameRecord(held, other))
-        .forEachPiece(
-            piece -> {
-              int last = digests.size() - 1;
-              long before =
-                  last >= 0 && digests.get(last).kind() == piece.getContentCase()
-                      ? digests.remove(last).hash()
-                      : 0;
-              digests.add(
-                  new Digest(
-                      piece.getContentCase(),
-                      31 * before + Hashing.xxh3_64().hashBytesToLong(piece.toByteArray())));
-            });
+        .forEachPiece(piece -> {
+          int last = digests.size() - 1;
+          long before =
+              last >= 0 && digests.get(last).kind() == piece.getContentCase()
+                  ? digests.remove(last).hash()
+                  : 0;
+          digests.add(
+              new Digest(
+                  piece.getContentCase(),
+                  31 * before + Hashing.xxh3_64().hashBytesToLong(piece.toByteArray())));
+        });
     return digests;
   }
 
@@ -151,18 +150,16 @@ public final class StateComparison {
           stored.deletedNamespaceUids.size(),
           replayed.deletedNamespaceUids.size());
     }
-    stored.sessions.forEach(
-        session -> {
-          Session other = replayed.sessions.find(session.id());
-          long sequence = other == null ? 0 : other.sequence();
-          compare("session", "", "", session.id(), null, 0, session.sequence(), sequence);
-        });
-    replayed.sessions.forEach(
-        session -> {
-          if (stored.sessions.find(session.id()) == null) {
-            compare("session", "", "", session.id(), null, 0, 0, session.sequence());
-          }
-        });
+    stored.sessions.forEach(session -> {
+      Session other = replayed.sessions.find(session.id());
+      long sequence = other == null ? 0 : other.sequence();
+      compare("session", "", "", session.id(), null, 0, session.sequence(), sequence);
+    });
+    replayed.sessions.forEach(session -> {
+      if (stored.sessions.find(session.id()) == null) {
+        compare("session", "", "", session.id(), null, 0, 0, session.sequence());
+      }
+    });
   }
 
   private void compareNamespaces() {
@@ -252,23 +249,16 @@ public final class StateComparison {
     counter.accept("pruned", each -> each.writer().prunedBesideLog());
     metric
         .buckets()
-        .forEach(
-            bucket ->
-                compare(
-                    namespace,
-                    name,
-                    bucket,
-                    otherNamespace,
-                    other.buckets().peek(bucket.interval())));
+        .forEach(bucket ->
+            compare(
+                namespace, name, bucket, otherNamespace, other.buckets().peek(bucket.interval())));
     other
         .buckets()
-        .forEach(
-            bucket -> {
-              if (metric.buckets().peek(bucket.interval()) == null) {
-                compare(
-                    namespace, name, new BucketCounts(bucket.interval()), otherNamespace, bucket);
-              }
-            });
+        .forEach(bucket -> {
+          if (metric.buckets().peek(bucket.interval()) == null) {
+            compare(namespace, name, new BucketCounts(bucket.interval()), otherNamespace, bucket);
+          }
+        });
   }
 
   private void compare(
@@ -296,30 +286,26 @@ public final class StateComparison {
     }
     SlotColumn counts = SlotColumn.of(bucket.counts());
     SlotColumn others = SlotColumn.of(other.counts());
-    counts.forEach(
-        (slot, value) -> {
-          byte[] key = namespace.keys().key(slot);
-          long otherValue = others.get(otherNamespace.keys().slotOf(key));
-          if (value != otherValue) {
-            ByteString name = ByteString.copyFrom(key);
-            compare("count", namespaceName, metric, name, level, start, value, otherValue);
-          }
-        });
-    others.forEach(
-        (slot, value) -> {
-          byte[] key = otherNamespace.keys().key(slot);
-          if (counts.get(namespace.keys().slotOf(key)) == 0) {
-            compare(
-                "count", namespaceName, metric, ByteString.copyFrom(key), level, start, 0, value);
-          }
-        });
+    counts.forEach((slot, value) -> {
+      byte[] key = namespace.keys().key(slot);
+      long otherValue = others.get(otherNamespace.keys().slotOf(key));
+      if (value != otherValue) {
+        ByteString name = ByteString.copyFrom(key);
+        compare("count", namespaceName, metric, name, level, start, value, otherValue);
+      }
+    });
+    others.forEach((slot, value) -> {
+      byte[] key = otherNamespace.keys().key(slot);
+      if (counts.get(namespace.keys().slotOf(key)) == 0) {
+        compare("count", namespaceName, metric, ByteString.copyFrom(key), level, start, 0, value);
+      }
+    });
     Map<ByteString, Long> frequent = frequent(bucket);
     Map<ByteString, Long> otherFrequent = frequent(other);
-    frequent.forEach(
-        (key, value) -> {
-          Long otherValue = Objects.requireNonNullElse(otherFrequent.remove(key), 0L);
-          compare("count", namespaceName, metric, key, level, start, value, otherValue);
-        });
+    frequent.forEach((key, value) -> {
+      Long otherValue = Objects.requireNonNullElse(otherFrequent.remove(key), 0L);
+      compare("count", namespaceName, metric, key, level, start, value, otherValue);
+    });
     otherFrequent.forEach(
         (key, value) -> compare("count", namespaceName, metric, key, level, start, 0, value));
   }
@@ -376,11 +362,10 @@ public final class StateComparison {
 
     static SlotColumn of(SlotCounts counts) {
       SlotColumn column = new SlotColumn(counts.size());
-      counts.forEachRising(
-          (slot, count) -> {
-            column.slots[column.size] = slot;
-            column.counts[column.size++] = count;
-          });
+      counts.forEachRising((slot, count) -> {
+        column.slots[column.size] = slot;
+        column.counts[column.size++] = count;
+      });
       return column;
     }
 

@@ -58,9 +58,8 @@ final class StrategySplit {
       case CONTENT_NOT_SET ->
           throw new IllegalArgumentException("the snapshot has a strategy of an unknown type");
     }
-    pieces.forEach(
-        (range, built) ->
-            sink.accept(range, SnapshotPiece.newBuilder().setStrategy(built).build()));
+    pieces.forEach((range, built) ->
+        sink.accept(range, SnapshotPiece.newBuilder().setStrategy(built).build()));
   }
 
   /** The fields of a piece that every receiving range needs. */

@@ -70,14 +70,13 @@ final class StrategyWriter {
             .setSweepSlot(log.sweepSlot())
             .setSweepLength(log.sweepLength());
     int perPiece = maxContentBytes / HIT_BYTES;
-    log.forEachHit(
-        (slot, timeMillis, delta) -> {
-          if (hits.getSlotsCount() == perPiece) {
-            pieces.accept(piece(SnapshotStrategy.newBuilder().setHits(hits)));
-            hits.clearSlots().clearAgesMillis().clearDeltas();
-          }
-          hits.addSlots(slot).addAgesMillis(log.highestMillis() - timeMillis).addDeltas(delta);
-        });
+    log.forEachHit((slot, timeMillis, delta) -> {
+      if (hits.getSlotsCount() == perPiece) {
+        pieces.accept(piece(SnapshotStrategy.newBuilder().setHits(hits)));
+        hits.clearSlots().clearAgesMillis().clearDeltas();
+      }
+      hits.addSlots(slot).addAgesMillis(log.highestMillis() - timeMillis).addDeltas(delta);
+    });
     pieces.accept(piece(SnapshotStrategy.newBuilder().setHits(hits)));
   }
 
@@ -93,15 +92,14 @@ final class StrategyWriter {
             .setStandardError(inherited.standardError());
     BucketPieces counts = new BucketPieces(metricIndex, bucket, null, flush, maxContentBytes);
     if (bucket.summary() != null) {
-      parts.later(
-          pieces -> {
-            // A copy, or the snapshot would retain the last piece of every bucket.
-            BucketState.Builder filled = state.clone();
-            counts.writeSummary(
-                filled,
-                () -> pieces.accept(piece(SnapshotStrategy.newBuilder().setBucket(filled))),
-                pieces);
-          });
+      parts.later(pieces -> {
+        // A copy, or the snapshot would retain the last piece of every bucket.
+        BucketState.Builder filled = state.clone();
+        counts.writeSummary(
+            filled,
+            () -> pieces.accept(piece(SnapshotStrategy.newBuilder().setBucket(filled))),
+            pieces);
+      });
       return;
     }
     if (!inherited.equals(CountQuality.EXACT)) {

@@ -72,23 +72,22 @@ public final class WholeStateRestore {
     List<byte[]> record = new ArrayList<>();
     ChunkWriter chunk = new ChunkWriter(Integer.MAX_VALUE, record::add);
     SnapshotWriter.cutRecord(saved)
-        .forEachPiece(
-            piece -> {
-              SnapshotPiece.Builder copy = piece.toBuilder();
-              if (piece.hasNamespace()) {
-                copy.getNamespaceBuilder().setUid(uid);
-              } else if (piece.hasSources()) {
-                copy.getSourcesBuilder()
-                    .clearPositions()
-                    .addAllPositions(
-                        SourcePositions.forRestore(
-                            piece.getSources().getPositionsList(),
-                            saved.history().has(Feature.RECOVERED_BATCHES)));
-              }
-              if (!piece.hasEvents()) {
-                chunk.write(copy.build());
-              }
-            });
+        .forEachPiece(piece -> {
+          SnapshotPiece.Builder copy = piece.toBuilder();
+          if (piece.hasNamespace()) {
+            copy.getNamespaceBuilder().setUid(uid);
+          } else if (piece.hasSources()) {
+            copy.getSourcesBuilder()
+                .clearPositions()
+                .addAllPositions(
+                    SourcePositions.forRestore(
+                        piece.getSources().getPositionsList(),
+                        saved.history().has(Feature.RECOVERED_BATCHES)));
+          }
+          if (!piece.hasEvents()) {
+            chunk.write(copy.build());
+          }
+        });
     chunk.end();
     return record.get(0);
   }

@@ -120,22 +120,20 @@ final class BaselineEvaluator extends WindowEvaluator {
   }
 
   double variance(Interval time, int keySlot) {
-    return Sampling.variance(
-        digit -> {
-          MetricCounts counts = namespace().metric(Sampling.digitMetric(rule().getMetric(), digit));
-          if (counts == null) {
-            return 0;
-          }
-          return rule().getWhereCount() == 0
-              ? counts.reads().count(time, keySlot)
-              : filteredDigits
-                  .computeIfAbsent(
-                      counts.name(),
-                      name ->
-                          new FilteredCounts(
-                              namespace(), rule().toBuilder().setMetric(name).build()))
-                  .count(time, keySlot);
-        });
+    return Sampling.variance(digit -> {
+      MetricCounts counts = namespace().metric(Sampling.digitMetric(rule().getMetric(), digit));
+      if (counts == null) {
+        return 0;
+      }
+      return rule().getWhereCount() == 0
+          ? counts.reads().count(time, keySlot)
+          : filteredDigits
+              .computeIfAbsent(
+                  counts.name(),
+                  name ->
+                      new FilteredCounts(namespace(), rule().toBuilder().setMetric(name).build()))
+              .count(time, keySlot);
+    });
   }
 
   @Override
@@ -155,10 +153,9 @@ final class BaselineEvaluator extends WindowEvaluator {
     if (predatesIncidents()) {
       double deviations = rule().getAboveUsual();
       return format5(metric, time, keySlot)
-          .filter(
-              bound ->
-                  bound.isExceeded(after, deviations)
-                      && (before < lowest || !bound.isExceeded(before, deviations)))
+          .filter(bound ->
+              bound.isExceeded(after, deviations)
+                  && (before < lowest || !bound.isExceeded(before, deviations)))
           .isPresent();
     }
     if (before < lowest && learned(metric, time, states).references.isEmpty()) {
@@ -252,12 +249,11 @@ final class BaselineEvaluator extends WindowEvaluator {
               levelFrom,
               Optional.of(history)
                   .filter(UsualHistory::isSufficient)
-                  .map(
-                      past ->
-                          past.usual(
-                              earlier -> count(metric, earlier, keySlot),
-                              earlier -> variance(earlier, keySlot),
-                              unit)));
+                  .map(past ->
+                      past.usual(
+                          earlier -> count(metric, earlier, keySlot),
+                          earlier -> variance(earlier, keySlot),
+                          unit)));
       window.bySlot.put(keySlot, known);
     }
     return known.usual;

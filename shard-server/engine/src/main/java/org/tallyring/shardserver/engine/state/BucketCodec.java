@@ -101,11 +101,10 @@ final class BucketCodec implements PageCodec, Strategy.Restore {
               Integer.MAX_VALUE,
               () -> out.putDelimited(state.build().toByteString()));
     } else if (summary != null) {
-      summary.forEachCell(
-          (encoded, slot) -> {
-            SketchCell cell = encoded.get();
-            putSlot(slot, out).put(cell.count()).putDelimited(cell.bytes());
-          });
+      summary.forEachCell((encoded, slot) -> {
+        SketchCell cell = encoded.get();
+        putSlot(slot, out).put(cell.count()).putDelimited(cell.bytes());
+      });
     } else if (strategy instanceof ValueStrategy) {
       bucket
           .exact()

@@ -84,9 +84,8 @@ public final class DeletedKeys {
   /** The deletions up to now, to be read on any thread. */
   public Frozen frozen() {
     SortedMap<String, OfMetric> metrics = new TreeMap<>();
-    byMetric.forEach(
-        (metric, of) ->
-            metrics.put(metric, new OfMetric(of.numbers.frozen(), of.idsBefore.frozen())));
+    byMetric.forEach((metric, of) ->
+        metrics.put(metric, new OfMetric(of.numbers.frozen(), of.idsBefore.frozen())));
     return new Frozen(
         new Deletions(count, numbers.frozen(), new SlotInts(), List.of()),
         ticks.frozen()::get,

@@ -74,13 +74,12 @@ public final class KeyActivity {
 
   /** Records the result of {@link #laterDays}, except for keys that were deleted since. */
   public void note(Map<String, Integer> activeDays, KeyTable keys) {
-    activeDays.forEach(
-        (key, day) -> {
-          int slot = keys.slotOf(key.getBytes(StandardCharsets.UTF_8));
-          if (slot != KeyTable.NO_SLOT) {
-            note(slot, day);
-          }
-        });
+    activeDays.forEach((key, day) -> {
+      int slot = keys.slotOf(key.getBytes(StandardCharsets.UTF_8));
+      if (slot != KeyTable.NO_SLOT) {
+        note(slot, day);
+      }
+    });
   }
 
   /** The existing keys whose day a valid batch would advance, with their new days. */

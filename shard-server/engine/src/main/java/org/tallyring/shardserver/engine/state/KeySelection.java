@@ -65,13 +65,12 @@ public record KeySelection(
         List<Layer> layers = new ArrayList<>();
         metric
             .buckets()
-            .forEach(
-                bucket -> {
-                  if (bucket.summary() != null) {
-                    hitters.head(bucket).forEachKey(matches, frequent::add);
-                    layers.addAll(bucket.exact().layers());
-                  }
-                });
+            .forEach(bucket -> {
+              if (bucket.summary() != null) {
+                hitters.head(bucket).forEachKey(matches, frequent::add);
+                layers.addAll(bucket.exact().layers());
+              }
+            });
         if (withHistory && !layers.isEmpty()) {
           frequent.addAll(
               namespace

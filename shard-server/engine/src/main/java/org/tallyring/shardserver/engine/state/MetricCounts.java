@@ -259,13 +259,12 @@ public final class MetricCounts {
    */
   public void revise(
       long batch, KeySelection deleted, long nowMillis, long latenessMillis, EventLog events) {
-    buckets.update(
-        bucket -> {
-          bucket.removeKeys(deleted.matches());
-          if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < deleted.beforeMillis()) {
-            revisions.revise(bucket, batch, nowMillis, latenessMillis, events);
-          }
-        });
+    buckets.update(bucket -> {
+      bucket.removeKeys(deleted.matches());
+      if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < deleted.beforeMillis()) {
+        revisions.revise(bucket, batch, nowMillis, latenessMillis, events);
+      }
+    });
     revisions.invalidateResults();
   }
 

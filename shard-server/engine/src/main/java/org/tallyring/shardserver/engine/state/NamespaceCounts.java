@@ -179,14 +179,13 @@ public final class NamespaceCounts {
   private void dropDeletedMetrics(NamespaceDefinition newer) {
     newer
         .getDeletedMetricsMap()
-        .forEach(
-            (metric, times) -> {
-              if (times != definition().getDeletedMetricsOrDefault(metric, 0)) {
-                dropMetric(metric);
-                IntStream.range(0, Sampling.DIGITS)
-                    .forEach(digit -> dropMetric(Sampling.digitMetric(metric, digit)));
-              }
-            });
+        .forEach((metric, times) -> {
+          if (times != definition().getDeletedMetricsOrDefault(metric, 0)) {
+            dropMetric(metric);
+            IntStream.range(0, Sampling.DIGITS)
+                .forEach(digit -> dropMetric(Sampling.digitMetric(metric, digit)));
+          }
+        });
   }
 
   private void dropMetric(String metric) {

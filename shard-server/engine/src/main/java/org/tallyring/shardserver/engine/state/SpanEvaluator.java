@@ -181,12 +181,11 @@ public final class SpanEvaluator extends RuleEvaluator {
   void retire(MetricCounts metric) {
     long keptFrom = metric.reads().finestKeptFrom();
     List<Integer> expired = new ArrayList<>();
-    fired.forEach(
-        (slot, end) -> {
-          if (end <= keptFrom) {
-            expired.add(slot);
-          }
-        });
+    fired.forEach((slot, end) -> {
+      if (end <= keptFrom) {
+        expired.add(slot);
+      }
+    });
     expired.forEach(fired::remove);
   }
 

@@ -173,12 +173,11 @@ public final class FrequentKeys {
 
   /** Visits each stored key that matches. */
   public void forEachKey(Predicate<ByteString> matches, Consumer<ByteString> consumer) {
-    forEach(
-        (key, count) -> {
-          if (matches.test(key)) {
-            consumer.accept(key);
-          }
-        });
+    forEach((key, count) -> {
+      if (matches.test(key)) {
+        consumer.accept(key);
+      }
+    });
   }
 
   /** A copy without the matching keys, or this object if none matches. */
@@ -205,15 +204,14 @@ public final class FrequentKeys {
   /** The top {@code k} keys in rank order, with the upper bounds of their counts. */
   List<Entry> best(int k) {
     PriorityQueue<Entry> best = new PriorityQueue<>(RANK_ORDER.reversed());
-    forEach(
-        (key, count) -> {
-          if (best.size() < k || count + maxError >= best.element().count) {
-            best.add(new Entry(key, count + maxError));
-            if (best.size() > k) {
-              best.remove();
-            }
-          }
-        });
+    forEach((key, count) -> {
+      if (best.size() < k || count + maxError >= best.element().count) {
+        best.add(new Entry(key, count + maxError));
+        if (best.size() > k) {
+          best.remove();
+        }
+      }
+    });
     List<Entry> sorted = new ArrayList<>(best);
     sorted.sort(RANK_ORDER);
     return Collections.unmodifiableList(sorted);

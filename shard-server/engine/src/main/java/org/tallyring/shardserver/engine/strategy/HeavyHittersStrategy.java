@@ -223,11 +223,10 @@ public record HeavyHittersStrategy(int mapSize) implements Strategy {
     }
     bucket.inherit(old.quality());
     old.counts()
-        .forEachRising(
-            (slot, count) -> {
-              sketch.add(ByteString.copyFrom(keys.key(slot)), count);
-              bucket.noteUnsignedConversion(count);
-            });
+        .forEachRising((slot, count) -> {
+          sketch.add(ByteString.copyFrom(keys.key(slot)), count);
+          bucket.noteUnsignedConversion(count);
+        });
   }
 
   /**

@@ -154,12 +154,11 @@ public final class HitLog {
     runs = new FreezableTree<>(HitRun::copy);
     runBytes = 0;
     entries = 0;
-    all.forEachHit(
-        (slot, hitMillis, delta) -> {
-          if (hitMillis <= timeMillis + SLACK_MILLIS) {
-            put(slot, hitMillis, delta);
-          }
-        });
+    all.forEachHit((slot, hitMillis, delta) -> {
+      if (hitMillis <= timeMillis + SLACK_MILLIS) {
+        put(slot, hitMillis, delta);
+      }
+    });
     pruned += all.entries - entries;
     boolean moved = highestMillis > timeMillis + SLACK_MILLIS;
     highestMillis = moved ? timeMillis : highestMillis;
@@ -202,20 +201,18 @@ public final class HitLog {
 
   /** Visits each slot's non-zero sum over {@code [startMillis, endMillis)}, in slot order. */
   void forEachSum(long startMillis, long endMillis, SumConsumer consumer) {
-    runs.forEach(
-        (slot, run) -> {
-          long sum = run.sum(startMillis, endMillis);
-          if (sum != 0) {
-            consumer.accept(slot, sum);
-          }
-        });
+    runs.forEach((slot, run) -> {
+      long sum = run.sum(startMillis, endMillis);
+      if (sum != 0) {
+        consumer.accept(slot, sum);
+      }
+    });
   }
 
   /** Visits all retained hits, ordered by slot and time. */
   public void forEachHit(HitConsumer consumer) {
-    runs.forEach(
-        (slot, run) ->
-            run.forEach((timeMillis, delta) -> consumer.accept(slot, timeMillis, delta)));
+    runs.forEach((slot, run) ->
+        run.forEach((timeMillis, delta) -> consumer.accept(slot, timeMillis, delta)));
   }
 
   /** A view that later changes do not affect. Any thread may read it. */

@@ -205,9 +205,8 @@ record MorrisStrategy(double base) implements Strategy {
 
     @Override
     public void forEachCell(ObjIntConsumer<Supplier<SketchCell>> consumer) {
-      forEachRising(
-          (slot, count) ->
-              consumer.accept(() -> new SketchCell(exponent(slot), ByteString.EMPTY), slot));
+      forEachRising((slot, count) ->
+          consumer.accept(() -> new SketchCell(exponent(slot), ByteString.EMPTY), slot));
     }
 
     @Override
@@ -279,17 +278,16 @@ record MorrisStrategy(double base) implements Strategy {
     @Override
     public int forEach(long lowest, Consumer consumer) {
       int[] lower = new int[1];
-      pages.forEach(
-          (index, page) -> {
-            for (int i = 0; i < PAGE_SLOTS; i++) {
-              long count = page[i] == 0 ? 0 : scale.count(page[i]);
-              if (count != 0 && count >= lowest) {
-                consumer.accept(index << PAGE_BITS | i, count);
-              } else if (count != 0) {
-                lower[0]++;
-              }
-            }
-          });
+      pages.forEach((index, page) -> {
+        for (int i = 0; i < PAGE_SLOTS; i++) {
+          long count = page[i] == 0 ? 0 : scale.count(page[i]);
+          if (count != 0 && count >= lowest) {
+            consumer.accept(index << PAGE_BITS | i, count);
+          } else if (count != 0) {
+            lower[0]++;
+          }
+        }
+      });
       return lower[0];
     }
 

@@ -260,23 +260,22 @@ final class SlotSketches implements CellStrategy.Cells {
   @Override
   public int forEach(long lowest, Consumer consumer) {
     int[] lower = new int[1];
-    pages.forEach(
-        (index, page) -> {
-          int end = 0;
-          while (end < page.length) {
-            int start = end;
-            int slot = (int) (page[start] >>> Integer.SIZE);
-            while (end < page.length && page[end] >>> Integer.SIZE == slot) {
-              end++;
-            }
-            long users = (int) page[start] == IS_LARGE[0] ? get(slot) : end - start;
-            if (users >= lowest) {
-              consumer.accept(slot, users);
-            } else {
-              lower[0]++;
-            }
-          }
-        });
+    pages.forEach((index, page) -> {
+      int end = 0;
+      while (end < page.length) {
+        int start = end;
+        int slot = (int) (page[start] >>> Integer.SIZE);
+        while (end < page.length && page[end] >>> Integer.SIZE == slot) {
+          end++;
+        }
+        long users = (int) page[start] == IS_LARGE[0] ? get(slot) : end - start;
+        if (users >= lowest) {
+          consumer.accept(slot, users);
+        } else {
+          lower[0]++;
+        }
+      }
+    });
     return lower[0];
   }
 

@@ -102,18 +102,17 @@ public final class StrategySwap {
                 .plus(
                     CountQuality.withMaxError(
                         allTime.best(1).stream().mapToLong(FrequentKeys.Entry::count).sum()));
-    buckets.update(
-        bucket -> {
-          if (bucket.summary() == null) {
-            return;
-          }
-          if (bucket.level() == WindowLevel.ALL || bucket.interval().endMillis() >= freshMillis) {
-            convertInPlace(bucket);
-          } else if (to.usesSlots()) {
-            bucket.takeCountsOf(new BucketCounts(bucket.interval()));
-            bucket.inherit(emptied);
-          }
-        });
+    buckets.update(bucket -> {
+      if (bucket.summary() == null) {
+        return;
+      }
+      if (bucket.level() == WindowLevel.ALL || bucket.interval().endMillis() >= freshMillis) {
+        convertInPlace(bucket);
+      } else if (to.usesSlots()) {
+        bucket.takeCountsOf(new BucketCounts(bucket.interval()));
+        bucket.inherit(emptied);
+      }
+    });
     buckets.changeWidth(to.bucketWidth(), freshMillis);
   }
 
@@ -123,13 +122,12 @@ public final class StrategySwap {
    */
   public void addBucketsAsHits(HitLog log, long spanMillis, long watermarkMillis) {
     long start = watermarkMillis - Math.min(spanMillis, log.horizonMillis()) - HitLog.SLACK_MILLIS;
-    buckets.forEach(
-        bucket -> {
-          if (bucket.level() == WindowLevel.MINUTE && bucket.interval().endMillis() > start) {
-            long time = Math.min(bucket.interval().endMillis() - 1, watermarkMillis);
-            bucket.counts().forEachRising((slot, count) -> log.add(slot, time, count));
-          }
-        });
+    buckets.forEach(bucket -> {
+      if (bucket.level() == WindowLevel.MINUTE && bucket.interval().endMillis() > start) {
+        long time = Math.min(bucket.interval().endMillis() - 1, watermarkMillis);
+        bucket.counts().forEachRising((slot, count) -> log.add(slot, time, count));
+      }
+    });
   }
 
   private long convertHits(

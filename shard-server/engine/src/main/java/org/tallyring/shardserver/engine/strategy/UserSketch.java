@@ -3,8 +3,8 @@ package org.tallyring.shardserver.engine.strategy;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import org.apache.datasketches.hll.HllSketch;
-import org.apache.datasketches.hll.TgtHllType;
 import org.apache.datasketches.hll.HllUnion;
+import org.apache.datasketches.hll.TgtHllType;
 import org.tallyring.query.scan.Users;
 
 /**

@@ -110,12 +110,11 @@ class OpenWindowsTest {
     }
     buckets.forEach(
         (interval, bucket) -> frozen.put(bucket.exact().frozenCounts(), counts(interval)));
-    frozen.forEach(
-        (view, counts) -> {
-          long[] actual = new long[SLOTS];
-          view.forEachRising((slot, count) -> actual[slot] = count);
-          assertThat(actual).isEqualTo(counts);
-        });
+    frozen.forEach((view, counts) -> {
+      long[] actual = new long[SLOTS];
+      view.forEachRising((slot, count) -> actual[slot] = count);
+      assertThat(actual).isEqualTo(counts);
+    });
   }
 
   @Test

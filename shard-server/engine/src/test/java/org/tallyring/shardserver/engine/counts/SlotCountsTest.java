@@ -134,12 +134,11 @@ class SlotCountsTest {
       }
     }
     frozen.put(bucket.exact().frozenCounts(), counts);
-    frozen.forEach(
-        (view, expected) -> {
-          long[] actual = new long[slots];
-          view.forEachRising((slot, count) -> actual[slot] = count);
-          assertThat(actual).isEqualTo(expected);
-        });
+    frozen.forEach((view, expected) -> {
+      long[] actual = new long[slots];
+      view.forEachRising((slot, count) -> actual[slot] = count);
+      assertThat(actual).isEqualTo(expected);
+    });
   }
 
   @Test

@@ -172,17 +172,16 @@ class SessionTableTest {
     model.values().removeIf(each -> each.atMillis < cutoff);
 
     assertThat(List.copyOf(held(table).keySet())).isEqualTo(List.copyOf(model.keySet()));
-    table.forEach(
-        session -> {
-          Sent sent = Objects.requireNonNull(model.get(session.id()));
-          assertThat(session.appliedAtMillis()).isEqualTo(sent.atMillis);
-          assertThat(new RequestIdentity(session.namespaceUid(), session.fingerprint()))
-              .isEqualTo(sent.request);
-          for (int i = 0; i < sent.results.size(); i++) {
-            assertThat(table.results(session.id(), i + 1))
-                .isEqualTo(i < sent.results.size() - 8 ? null : sent.results.get(i));
-          }
-        });
+    table.forEach(session -> {
+      Sent sent = Objects.requireNonNull(model.get(session.id()));
+      assertThat(session.appliedAtMillis()).isEqualTo(sent.atMillis);
+      assertThat(new RequestIdentity(session.namespaceUid(), session.fingerprint()))
+          .isEqualTo(sent.request);
+      for (int i = 0; i < sent.results.size(); i++) {
+        assertThat(table.results(session.id(), i + 1))
+            .isEqualTo(i < sent.results.size() - 8 ? null : sent.results.get(i));
+      }
+    });
     table.sweep(now + 2 * IDLE);
     table.sweep(now + 3 * IDLE);
     table.purge();

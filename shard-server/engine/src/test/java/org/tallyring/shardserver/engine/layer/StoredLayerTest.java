@@ -52,15 +52,13 @@ class StoredLayerTest {
     Random random = new Random(seed);
     NavigableMap<Long, Long> cells = cells(random);
     Map<Integer, BigInteger> expected = new TreeMap<>();
-    cells.forEach(
-        (cell, count) ->
-            expected.merge(cell.intValue(), BigInteger.valueOf(count), BigInteger::add));
+    cells.forEach((cell, count) ->
+        expected.merge(cell.intValue(), BigInteger.valueOf(count), BigInteger::add));
 
     Map<Integer, BigInteger> sums = new TreeMap<>();
     write(cells, random.nextInt(7))
-        .forEachSubtotal(
-            (slot, combination, count) ->
-                sums.merge(combination, BigInteger.valueOf(count), BigInteger::add));
+        .forEachSubtotal((slot, combination, count) ->
+            sums.merge(combination, BigInteger.valueOf(count), BigInteger::add));
 
     assertThat(sums).isEqualTo(expected);
   }

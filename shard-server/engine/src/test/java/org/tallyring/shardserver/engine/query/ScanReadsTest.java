@@ -109,13 +109,12 @@ final class ScanReadsTest {
       Map<String, Long> sum = new HashMap<>();
       hours
           .getOrDefault(metric, Map.of())
-          .forEach(
-              (hour, counts) -> {
-                if (interval.level() == WindowLevel.ALL
-                    || (hour >= interval.startMillis() && hour < interval.endMillis())) {
-                  counts.forEach((key, count) -> sum.merge(key, count, Long::sum));
-                }
-              });
+          .forEach((hour, counts) -> {
+            if (interval.level() == WindowLevel.ALL
+                || (hour >= interval.startMillis() && hour < interval.endMillis())) {
+              counts.forEach((key, count) -> sum.merge(key, count, Long::sum));
+            }
+          });
       sum.values().removeIf(count -> count == 0);
       return sum;
     }
@@ -362,13 +361,12 @@ final class ScanReadsTest {
     Map<String, Long> scores = new HashMap<>();
     world
         .counts(metric, NOON_HOUR)
-        .forEach(
-            (key, x) -> {
-              long score = growth.scoreMicros(x, before.getOrDefault(key, 0L));
-              if (x >= growth.minCount() && score > 0) {
-                scores.put(key, score);
-              }
-            });
+        .forEach((key, x) -> {
+          long score = growth.scoreMicros(x, before.getOrDefault(key, 0L));
+          if (x >= growth.minCount() && score > 0) {
+            scores.put(key, score);
+          }
+        });
     List<Map.Entry<ByteString, Long>> sorted = sorted(scores);
     assertThat(found.ranking().size()).isEqualTo(Math.min(k, sorted.size()));
     for (int i = 0; i < found.ranking().size(); i++) {
@@ -415,9 +413,8 @@ final class ScanReadsTest {
     assertThat(Lists.transform(sums, Sum::getCount))
         .containsExactlyElementsOf(
             Stream.of(Collections.max(progress), Collections.min(progress))
-                .flatMap(
-                    taken ->
-                        IntStream.range(0, steps.size()).mapToObj(step -> step < taken ? 1L : 0L))
+                .flatMap(taken ->
+                    IntStream.range(0, steps.size()).mapToObj(step -> step < taken ? 1L : 0L))
                 .toList());
   }
 

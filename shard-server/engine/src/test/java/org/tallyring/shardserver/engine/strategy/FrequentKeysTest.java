@@ -35,9 +35,8 @@ final class FrequentKeysTest {
     first.merge(second);
     assertThat(first.size()).isLessThanOrEqualTo(24);
     assertThat(first.maxError()).isPositive();
-    truth.forEach(
-        (key, count) ->
-            assertThat(Math.abs(first.count(key) - count)).isLessThanOrEqualTo(first.maxError()));
+    truth.forEach((key, count) ->
+        assertThat(Math.abs(first.count(key) - count)).isLessThanOrEqualTo(first.maxError()));
     first.entries().forEach(e -> assertThat(e.count()).isLessThanOrEqualTo(truth.get(e.key())));
     first.best(24).forEach(e -> assertThat(e.count()).isGreaterThanOrEqualTo(truth.get(e.key())));
   }

@@ -27,12 +27,11 @@ final class SlotSketchesTest {
       assertThat(sketches.get(slot)).isEqualTo(plain.users());
       if (i % 500 == 0) {
         SlotSketches reloaded = sketches.emptied();
-        sketches.forEachCell(
-            (cell, each) -> {
-              assertThat(reloaded.encode(cell.get()))
-                  .isEqualTo(Objects.requireNonNull(expected.get(each)).toBytes());
-              reloaded.put(each, cell.get());
-            });
+        sketches.forEachCell((cell, each) -> {
+          assertThat(reloaded.encode(cell.get()))
+              .isEqualTo(Objects.requireNonNull(expected.get(each)).toBytes());
+          reloaded.put(each, cell.get());
+        });
         assertThat(reloaded.size()).isEqualTo(expected.size());
         sketches = reloaded;
       }
