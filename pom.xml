@@ -75,7 +75,7 @@
     <!-- Not 4.18.0, in which reads can deadlock a bookie. -->
     <bookkeeper.version>4.18.2</bookkeeper.version>
     <zookeeper.version>3.10.0</zookeeper.version>
-    <servlet-api.version>4.0.1</servlet-api.version>
+    <servlet-api.version>6.1.0</servlet-api.version>
     <curator.version>5.9.0</curator.version>
     <!-- Parses JWTs and their signing keys. -->
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
@@ -103,6 +103,7 @@
     <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
     <!-- Reads workbooks as a stream: a sheet of a million rows takes no more memory than one of ten. -->
     <fastexcel.version>0.20.2</fastexcel.version>
+    <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <hadoop.version>3.5.0</hadoop.version>
     <hash4j.version>0.32.0</hash4j.version>
@@ -478,6 +479,12 @@
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
       </dependency>
+      <!-- Jedis asks for an older one than gRPC. -->
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+      </dependency>
       <!-- gRPC asks for an older one that belongs to Protobuf 3. -->
       <dependency>
         <groupId>com.google.api.grpc</groupId>
@@ -798,8 +805,8 @@
         <version>${hash4j.version}</version>
       </dependency>
       <dependency>
-        <groupId>javax.servlet</groupId>
-        <artifactId>javax.servlet-api</artifactId>
+        <groupId>jakarta.servlet</groupId>
+        <artifactId>jakarta.servlet-api</artifactId>
         <version>${servlet-api.version}</version>
       </dependency>
       <dependency>

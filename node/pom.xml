@@ -38,9 +38,9 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- The superclass of CertifiedClients names it, and JDK 25 does not compile a subclass without it. -->
-      <groupId>javax.servlet</groupId>
-      <artifactId>javax.servlet-api</artifactId>
+      <!-- The superclass of CertifiedClients names it, and javac does not compile a subclass without it. -->
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
       <scope>provided</scope>
     </dependency>
 

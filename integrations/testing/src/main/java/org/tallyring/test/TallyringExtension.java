@@ -1,7 +1,9 @@
 package org.tallyring.test;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
@@ -52,12 +54,10 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
       return cluster(context);
     }
     TestNamespace namespace =
-        context
-            .getStore(STORE_NAMESPACE)
-            .getOrComputeIfAbsent(
-                TestNamespace.class,
-                key -> TestNamespace.create(cluster(context), List.of(settings(context).metrics())),
-                TestNamespace.class);
+        stored(
+            context,
+            TestNamespace.class,
+            () -> TestNamespace.create(cluster(context), List.of(settings(context).metrics())));
     return type == TallyringClient.class ? namespace.client() : namespace.server();
   }
 
@@ -65,9 +65,13 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
     if (settings(context).shared()) {
       return SharedCluster.get();
     }
+    return stored(context, TestCluster.class, TestCluster::start);
+  }
+
+  @SuppressWarnings("deprecation") // JUnit 5 lacks the replacement.
+  private static <T> T stored(ExtensionContext context, Class<T> type, Supplier<T> factory) {
     Store store = context.getStore(STORE_NAMESPACE);
-    return store.getOrComputeIfAbsent(
-        TestCluster.class, key -> TestCluster.start(), TestCluster.class);
+    return Objects.requireNonNull(store.getOrComputeIfAbsent(type, _ -> factory.get(), type));
   }
 
   private static Tallyring settings(ExtensionContext context) {

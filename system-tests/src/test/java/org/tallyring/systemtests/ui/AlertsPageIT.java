@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -42,7 +43,7 @@ final class AlertsPageIT {
         .pollInSameThread()
         .until(() -> {
           site.record("ui-alerts", "clicks", "key " + keys.incrementAndGet(), 50);
-          return tab.find("#webhook-rows").textContent().contains("404");
+          return requireNonNull(tab.find("#webhook-rows").textContent()).contains("404");
         });
     assertThat(tab.find("#firings")).containsText("busy · 50 clicks");
 
@@ -107,7 +108,7 @@ final class AlertsPageIT {
         .pollInSameThread()
         .until(() -> {
           site.record("ui-incidents", "clicks", "<b>" + keys.incrementAndGet(), 60);
-          return tab.find("#incident-rows").textContent().contains("60 clicks");
+          return requireNonNull(tab.find("#incident-rows").textContent()).contains("60 clicks");
         });
     assertThat(tab.find("#incident-rows")).containsText("<b>");
   }

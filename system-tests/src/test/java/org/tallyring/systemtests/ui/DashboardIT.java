@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
@@ -226,7 +227,7 @@ final class DashboardIT {
         .route(
             "**/query?*",
             route -> {
-              if (route.request().postData().contains("country=DE")) {
+              if (requireNonNull(route.request().postData()).contains("country=DE")) {
                 held.add(route.request());
               } else {
                 route.resume();

@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
@@ -73,7 +74,8 @@ final class LiveDashboardIT {
         .route(
             "**/query?*",
             route -> {
-              if (held.isEmpty() && route.request().postData().contains("rank_of")) {
+              if (held.isEmpty()
+                  && requireNonNull(route.request().postData()).contains("rank_of")) {
                 held.add(route);
               } else {
                 route.resume();

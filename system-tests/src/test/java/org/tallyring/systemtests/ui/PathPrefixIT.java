@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -55,7 +56,8 @@ final class PathPrefixIT {
   }
 
   private void collectLinks() {
-    for (Object link : (List<?>) tab.find("a[href]").evaluateAll("all => all.map(a => a.href)")) {
+    for (Object link :
+        (List<?>) requireNonNull(tab.find("a[href]").evaluateAll("all => all.map(a => a.href)"))) {
       urls.add(link.toString());
     }
   }
