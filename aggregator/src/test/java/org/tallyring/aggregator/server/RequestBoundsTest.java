@@ -282,12 +282,15 @@ final class RequestBoundsTest {
         .startsWith("HTTP/1.1 429");
     assertThat(head(begin("POST " + RECORD, GRPC, "unknown", "content-length: 100")))
         .contains("grpc-status: 8", "TALLY_HEAP");
-    var watch =
-        HealthGrpc.newBlockingStub(secured.running.channel)
-            .withDeadlineAfter(Waits.TIMEOUT)
-            .watch(HealthCheckRequest.getDefaultInstance());
-    assertThat(Errors.reasonOf(catchThrowable(() -> watch.forEachRemaining(status -> {}))))
-        .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    // A late rejection would race with the first status.
+    for (int attempt = 0; attempt < 200; attempt++) {
+      var watch =
+          HealthGrpc.newBlockingStub(secured.running.channel)
+              .withDeadlineAfter(Waits.TIMEOUT)
+              .watch(HealthCheckRequest.getDefaultInstance());
+      assertThat(Errors.reasonOf(catchThrowable(() -> watch.forEachRemaining(status -> {}))))
+          .isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    }
     assertThat(postEvent("shop", shop)).isEqualTo(200);
     assertThat(record("shop", shop, LARGE_BYTES).getApplied()).isEqualTo(1);
   }

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -93,8 +92,9 @@ public final class RestLimit extends SimpleDecoratingHttpService {
       ExchangeType type = grpc.exchangeType(context.routingContext());
       String tenant = callerTenant(context, /* anonymousRoute= */ false);
       if (type != ExchangeType.UNARY && tenant.startsWith(RequestMemory.ANONYMOUS)) {
-        // A health watch and reflection need no token, and never time out.
-        chargeWhileOpen(context, tenant, context.log().whenComplete(), context::cancel);
+        // A health watch and reflection need no token, and never time out. They are charged before
+        // they start, because a rejection after their first message could only reset the stream.
+        chargeUntil(context.log().whenComplete(), context, tenant);
       }
       return type.isRequestStreaming()
           ? serveStream(context, request, tenant)
@@ -105,7 +105,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     }
     RequestMemory memory = new RequestMemory();
     RequestCharges.set(context, memory);
-    var unused = context.log().whenComplete().thenRun(memory::release);
+    var _ = context.log().whenComplete().thenRun(memory::release);
     AnnotatedService route = context.config().service().as(AnnotatedService.class);
     if (route == null) {
       // No such service reads a body.
@@ -146,7 +146,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
   /** Counts a request once it has arrived, or stalled uploads could take every slot. */
   private void count(ServiceRequestContext context) {
     calls.begin();
-    var unused = context.log().whenComplete().thenRun(calls::end);
+    var _ = context.log().whenComplete().thenRun(calls::end);
   }
 
   /**
@@ -178,7 +178,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
               }
             },
             rejection -> response.complete(reject(context, rejection)));
-    var unused = ended.thenRun(() -> exit.end(ClientDisconnects.hasLeft(context)));
+    var _ = ended.thenRun(() -> exit.end(ClientDisconnects.hasLeft(context)));
     return response.isDone() ? response.join() : HttpResponse.of(response);
   }
 
@@ -224,7 +224,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     RequestMemory memory = RequestMemory.ofStreamedMessage();
     memory.assignTo(tenant);
     RequestCharges.set(context, memory);
-    var unused = context.log().whenComplete().thenRun(memory::release);
+    var _ = context.log().whenComplete().thenRun(memory::release);
     // A failure of the request itself would reset the stream, without a status.
     return start(
         context,
@@ -237,7 +237,7 @@ public final class RestLimit extends SimpleDecoratingHttpService {
     memory.assignTo(tenant);
     CompletableFuture<HttpData> whole = new CompletableFuture<>();
     ByteArrayOutputStream body = new ByteArrayOutputStream(0);
-    var unused =
+    var _ =
         request
             .peekData(piece -> {
               if (body.size() + piece.length() > RequestBody.MAX_BYTES) {
@@ -250,34 +250,29 @@ public final class RestLimit extends SimpleDecoratingHttpService {
             .peekError(whole::completeExceptionally)
             .subscribe(context.eventLoop())
             .thenRun(() -> whole.complete(HttpData.wrap(body.toByteArray())));
-    chargeWhileOpen(context, tenant, whole, whole::completeExceptionally);
+    // Most requests arrive whole within one turn of the event loop, and are never charged.
+    context
+        .eventLoop()
+        .withoutContext()
+        .execute(() ->
+            Tasks.run(() -> chargeUntil(whole, context, tenant), whole::completeExceptionally));
     return whole;
   }
 
-  /**
-   * Charges the request itself until {@code end}. Most requests arrive whole within one turn of the
-   * event loop, and are never charged.
-   */
-  private static void chargeWhileOpen(
-      ServiceRequestContext context,
-      String tenant,
-      CompletableFuture<?> end,
-      Consumer<Throwable> reject) {
-    Runnable charge =
-        () -> {
-          if (end.isDone()) {
-            return;
-          }
-          RequestMemory memory = RequestMemory.ofOpenRequest();
-          var unused = end.whenComplete((result, failure) -> memory.release());
-          memory.assignTo(tenant);
-          memory.add(
-              CONTEXT_BYTES
-                  + context.request().headers().stream()
-                      .mapToLong(header -> header.getKey().length() + header.getValue().length())
-                      .sum());
-        };
-    context.eventLoop().withoutContext().execute(() -> Tasks.run(charge, reject));
+  /** Charges the request itself until {@code end}. Fails as {@link RequestMemory#add} does. */
+  private static void chargeUntil(
+      CompletableFuture<?> end, ServiceRequestContext context, String tenant) {
+    if (end.isDone()) {
+      return;
+    }
+    RequestMemory memory = RequestMemory.ofOpenRequest();
+    var _ = end.whenComplete((result, failure) -> memory.release());
+    memory.assignTo(tenant);
+    memory.add(
+        CONTEXT_BYTES
+            + context.request().headers().stream()
+                .mapToLong(header -> header.getKey().length() + header.getValue().length())
+                .sum());
   }
 
   /**
