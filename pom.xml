@@ -536,17 +536,9 @@
             <groupId>ch.qos.logback</groupId>
             <artifactId>*</artifactId>
           </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-tcnative-boringssl-static</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-epoll</artifactId>
-          </exclusion>
         </exclusions>
       </dependency>
-      <!-- Asks for ZooKeeper 3.9.3 itself; 3.9.6 is managed above. -->
+      <!-- Asks for an older ZooKeeper than the one above. -->
       <dependency>
         <groupId>org.apache.curator</groupId>
         <artifactId>curator-recipes</artifactId>
