@@ -43,7 +43,7 @@ final class TimeFormatTest {
     "d MMM yyyy, 24 NOV 2026, 2026-11-24T00:00:00Z",
     "d MMM yyyy, 24 nov 2026, 2026-11-24T00:00:00Z",
     "yyyy, 2012, 2012-01-01T00:00:00Z",
-    "'day' yyyy-DDD, day 2012-060, 2012-02-29T00:00:00Z",
+    "'''day'' yyyy-DDD', day 2012-060, 2012-02-29T00:00:00Z",
     "HH:mm, 07:30, 1970-01-01T07:30:00Z",
   })
   void parsesTimesInTheGivenFormat(String format, String text, Instant expected) {

@@ -3,7 +3,6 @@ package org.tallyring.shardserver.engine.batch;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import org.tallyring.proto.internal.v1.BatchMarks;
@@ -146,20 +145,9 @@ final class BatchParser {
     input.popLimit(limit);
   }
 
-  /**
-   * Skips a field, accepting whatever the generated parser accepts. That parser reads unknown
-   * varints with {@code readInt64}, which sometimes accepts an unterminated 10-byte varint. {@code
-   * CodedInputStream.skipField} never does.
-   */
   static void skipField(CodedInputStream input, int tag) throws IOException {
-    switch (WireFormat.getTagWireType(tag)) {
-      case VARINT -> input.readInt64();
-      case BYTES -> input.skipField(tag);
-      default -> {
-        if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, input)) {
-          throw new InvalidProtocolBufferException("end-group tag without a start-group tag");
-        }
-      }
+    if (!input.skipField(tag)) {
+      throw new InvalidProtocolBufferException("end-group tag without a start-group tag");
     }
   }
 }

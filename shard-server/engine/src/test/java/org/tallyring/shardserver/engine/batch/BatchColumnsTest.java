@@ -33,10 +33,11 @@ class BatchColumnsTest {
   }
 
   @Test
-  void acceptsAnUnterminatedVarintLikeTheGeneratedParser() throws InvalidProtocolBufferException {
+  void rejectsAnUnterminatedVarintLikeTheGeneratedParser() {
     ByteString batch = ByteString.fromHex("48a396f7f8b3e28e90f18d");
-    assertThat(isReadable(batch)).isTrue();
-    assertSame(batch);
+    assertThat(isReadable(batch)).isFalse();
+    assertThatThrownBy(() -> columns.read(batch))
+        .isInstanceOf(InvalidProtocolBufferException.class);
   }
 
   @Property(tries = 2_000)
