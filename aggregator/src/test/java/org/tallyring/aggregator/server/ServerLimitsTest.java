@@ -143,7 +143,7 @@ final class ServerLimitsTest {
       call.start(new ClientCall.Listener<>() {}, new Metadata());
       call.cancel("the deadline has passed", null);
     }
-    var unused =
+    var _ =
         catchThrowable(() ->
             HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()));
   }
@@ -238,6 +238,23 @@ final class ServerLimitsTest {
       others.release();
     }
     await().until(() -> gauge("tallyring.calls") == 0);
+  }
+
+  @Test
+  void aStreamThatHasRespondedAlsoEndsWithAStatus() {
+    RequestMemory others = RequestMemory.ofStreamedMessage();
+    // All tenants together may hold 1.5 times the share.
+    others.add(Runtime.getRuntime().maxMemory() / 16 * 3 / 2 - 10_000);
+    try {
+      OpenCall call = new OpenCall();
+      call.firstResponse.join();
+      call.requests.onNext(
+          ServerReflectionRequest.newBuilder().setListServices("x".repeat(10_000)).build());
+
+      assertThat(call.end.join().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    } finally {
+      others.release();
+    }
   }
 
   @Test
