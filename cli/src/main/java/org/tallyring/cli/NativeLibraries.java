@@ -30,7 +30,7 @@ final class NativeLibraries {
       return true;
     }
     Path cache = cache();
-    var unused = cache.toFile().mkdirs();
+    var _ = cache.toFile().mkdirs();
     if (!allowsExecution(cache)) {
       return false;
     }

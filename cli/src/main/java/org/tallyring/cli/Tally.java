@@ -317,17 +317,15 @@ public final class Tally {
 
   private static int failed(Console console, Exception e) throws Exception {
     console.out().flush();
-    int exitCode;
-    if (e instanceof CliException failure) {
-      exitCode = failure.exitCode();
-    } else if (e instanceof ConnectorException failure) {
-      exitCode = failure.isInvalidArgument() ? ExitCode.WRONG_USAGE : ExitCode.FAILED;
-    } else if (e instanceof MappingException) {
-      exitCode = ExitCode.WRONG_USAGE;
-    } else {
-      // A bug: rethrow, so that the stack trace is printed.
-      throw e;
-    }
+    int exitCode =
+        switch (e) {
+          case CliException failure -> failure.exitCode();
+          case ConnectorException failure ->
+              failure.isInvalidArgument() ? ExitCode.WRONG_USAGE : ExitCode.FAILED;
+          case MappingException _ -> ExitCode.WRONG_USAGE;
+          // A bug: rethrow, so that the stack trace is printed.
+          default -> throw e;
+        };
     console.note(TerminalText.of(oneLine(e.getMessage())));
     return exitCode;
   }

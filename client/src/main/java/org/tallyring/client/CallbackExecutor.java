@@ -132,7 +132,7 @@ final class CallbackExecutor implements Executor, AutoCloseable {
 
   private void scheduleCheck(Duration delay, int checks) {
     long startedBefore = started;
-    var unused = timer.schedule(() -> check(startedBefore, checks + 1), delay);
+    var _ = timer.schedule(() -> check(startedBefore, checks + 1), delay);
   }
 
   private synchronized void check(long startedBefore, int checks) {

@@ -68,7 +68,7 @@ final class CircuitBreaker {
   }
 
   private void send(Function<Duration, CompletableFuture<?>> read) {
-    var unused =
+    var _ =
         read.apply(PROBE_TIMEOUT)
             .whenComplete((state, failure) -> {
               Function<Duration, CompletableFuture<?>> next = next(failure);

@@ -96,7 +96,7 @@ final class ClientRuntime implements AutoCloseable {
             given.effectiveMaxBlock(),
             failures::report);
     recorder = new Recorder(settings, feed, catalog, channels, loop, callbacks, random);
-    var unused = stopped.thenAccept(this::stop);
+    var _ = stopped.thenAccept(this::stop);
     feed.start();
     try {
       Runtime.getRuntime().addShutdownHook(exitHook);
@@ -137,7 +137,7 @@ final class ClientRuntime implements AutoCloseable {
     try {
       step.run();
     } catch (OutOfMemoryError stillFull) {
-      var unused = timer.schedule(() -> attempt(step), REPORT_TIMEOUT);
+      var _ = timer.schedule(() -> attempt(step), REPORT_TIMEOUT);
     } catch (RuntimeException | Error failure) {
       LoggerFactory.getLogger(ClientRuntime.class)
           .error("The stopped client cannot report all of its unfinished work.", failure);
@@ -299,7 +299,7 @@ final class ClientRuntime implements AutoCloseable {
     } catch (TallyringException blocked) {
       // The loop must stay open, so that it can end the increments when it resumes.
       ThreadFactory closer = new DaemonThreads("tallyring-client-close");
-      var unused =
+      var _ =
           CompletableFuture.allOf(
                   recorders().map(Recorder::close).toArray(CompletableFuture<?>[]::new))
               .thenRunAsync(this::release, task -> closer.newThread(task).start());

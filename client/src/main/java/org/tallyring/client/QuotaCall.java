@@ -65,7 +65,7 @@ final class QuotaCall {
               ErrorReason.ERROR_REASON_DEADLINE,
               "not sent, because earlier calls have timed out and no server has responded since"));
     } else if (onlyReads) {
-      var unused =
+      var _ =
           read(Duration.ofNanos(quota.timeoutNanos()))
               .thenAccept(state -> outcome.complete(state, quota.toRowQuota()))
               .whenComplete((done, failure) -> {
@@ -110,7 +110,7 @@ final class QuotaCall {
     // The application's callbacks must block neither the loop nor the timer.
     CompletableFuture<Decision> delivered =
         decided.whenCompleteAsync((result, failure) -> {}, runtime.callbacks());
-    var unused =
+    var _ =
         delivered.whenComplete((result, failure) -> {
           if (decided.cancel(false)) {
             outcome.cancel(false);

@@ -178,7 +178,7 @@ final class Reader implements AutoCloseable {
   <R, A> CompletableFuture<A> sendAsync(ReadRequest<R, A> request, Duration timeout) {
     CompletableFuture<A> result = new CompletableFuture<>();
     // Unlike thenApplyAsync, this uses the executor for a failure too.
-    var unused =
+    var _ =
         read(request, timeout)
             .whenCompleteAsync(
                 (response, failure) -> {
@@ -320,7 +320,7 @@ final class Reader implements AutoCloseable {
   /** Tracks an operation until it ends. */
   private void register(Operation operation, CompletableFuture<?> ended) {
     operations.add(operation);
-    var unused = ended.whenComplete((result, failure) -> operations.remove(operation));
+    var _ = ended.whenComplete((result, failure) -> operations.remove(operation));
     // Checked after the registration: either close() or stop() ends the operation, or these checks
     // see their flags.
     if (closed) {

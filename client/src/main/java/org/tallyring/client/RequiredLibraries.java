@@ -93,7 +93,7 @@ final class RequiredLibraries {
 
   private static void require(String artifact, String remedy, Callable<?> probe) {
     try {
-      var unused = probe.call();
+      var _ = probe.call();
     } catch (Exception | LinkageError e) {
       throw new IllegalStateException(
           "The Tallyring client cannot use %s, which is missing or incompatible. %s."

@@ -95,7 +95,7 @@ final class CallbacksTest {
   @Test
   void blockedCallbacksStallNeitherOtherFuturesNorAFlush() {
     client.record("clicks", "bad");
-    var unused = client.recordAsync(Increment.of("clicks", "a")).thenRun(unblocked::join);
+    var _ = client.recordAsync(Increment.of("clicks", "a")).thenRun(unblocked::join);
     // The fake has no aggregator, so the query fails.
     var unusedToo =
         client

@@ -85,7 +85,7 @@ final class ClientThreadsTest {
     for (Field field : NetworkLoop.class.getDeclaredFields()) {
       field.setAccessible(true);
       if (field.get(loop) instanceof EventLoopGroup group) {
-        var unused = group.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        var _ = group.shutdownGracefully(0, 0, TimeUnit.SECONDS);
       }
     }
   }

@@ -34,7 +34,7 @@ final class SharedResultsTest {
 
   @Test
   void neverSharesAResultWithoutAMaxAge() {
-    var unused = query("count");
+    var _ = query("count");
     respond(0, null);
 
     assertThat(List.of(query("count"), query("count"))).noneMatch(CompletableFuture::isDone);
@@ -59,7 +59,7 @@ final class SharedResultsTest {
   @Test
   void aSlowRequestDelaysTheOthersOnlyBriefly() {
     expireAResult();
-    var unused = query("top");
+    var _ = query("top");
     CompletableFuture<Integer> waiting = query("top");
 
     time.advance(SharedResults.MAX_WAIT);
@@ -70,7 +70,7 @@ final class SharedResultsTest {
 
   @Test
   void aResultThatWasRequestedBeforeADeletionIsNotKept() {
-    var unused = query("top");
+    var _ = query("top");
 
     shared.clear();
     respond(0, Duration.ofMillis(100));
@@ -94,21 +94,21 @@ final class SharedResultsTest {
   @Test
   void keepsABoundedNumberOfResultsAndDropsUnusedOnes() {
     for (int i = 0; i <= SharedResults.MAX_RESULTS; i++) {
-      var unused = query("top-" + i);
+      var _ = query("top-" + i);
       respond(i, Duration.ofMillis(100));
     }
     String last = "top-" + SharedResults.MAX_RESULTS;
     assertThat(query(last)).isNotDone();
 
     time.advance(Duration.ofSeconds(2));
-    var unused = query(last);
+    var _ = query(last);
     respond(requests.size() - 1, Duration.ofMillis(100));
 
     assertThat(query(last)).isDone();
   }
 
   private void expireAResult() {
-    var unused = query("top");
+    var _ = query("top");
     respond(0, Duration.ZERO);
     time.advance(Duration.ofMillis(1));
   }

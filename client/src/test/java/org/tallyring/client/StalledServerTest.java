@@ -83,7 +83,7 @@ final class StalledServerTest {
 
   @Test
   void aWatchLeavesOnlyAFrozenServer() {
-    var unused = reader.watch(calls.watch(), result -> results.addAll(result.notes()));
+    var _ = reader.watch(calls.watch(), result -> results.addAll(result.notes()));
     loop.advance(Duration.ofMinutes(1));
     assertThat(results).containsExactly("first");
 
@@ -109,7 +109,7 @@ final class StalledServerTest {
   @Test
   void aWatchLeavesAServerThatLacksRanges() {
     first.partition();
-    var unused = reader.watch(calls.watch(), result -> results.addAll(result.notes()));
+    var _ = reader.watch(calls.watch(), result -> results.addAll(result.notes()));
     loop.advance(Duration.ofMinutes(1));
 
     assertThat(results).containsExactly("first", "second");
@@ -146,7 +146,7 @@ final class StalledServerTest {
   }
 
   private void readFor(int seconds) {
-    var unused =
+    var _ =
         reader
             .sendAsync(calls.once(), reader.deadline())
             .thenAccept(result -> results.addAll(result.notes()));

@@ -107,7 +107,7 @@ public final class Node implements AutoCloseable {
     servers.aggregator().rejectWritesWhile(shard::isIsolated);
     probe.watch(ready, () -> shardsAndBookies(coordination.watch()));
     var unusedClose = ready.thenRun(probe::close);
-    var unused = servers.connectAggregator().thenRun(this::checkReady);
+    var _ = servers.connectAggregator().thenRun(this::checkReady);
   }
 
   private static List<Peer> electionPorts(ZooKeeperSettings voter) {

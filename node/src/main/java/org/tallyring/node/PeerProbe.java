@@ -60,7 +60,7 @@ final class PeerProbe implements AutoCloseable {
     var probes =
         timer.scheduleWithFixedDelay(
             () -> probe(wait), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
-    var unused = end.thenRun(() -> probes.cancel(/* mayInterruptIfRunning= */ false));
+    var _ = end.thenRun(() -> probes.cancel(/* mayInterruptIfRunning= */ false));
   }
 
   private static void probe(Wait wait) {

@@ -213,7 +213,7 @@ public final class ServerGroup implements AutoCloseable {
 
   /** Runs a {@link ConnectionWarmUp} in the background, once the aggregator listens. */
   void warmUpConnections() {
-    var unused = requireNonNull(aggregator).thenRunAsync(ConnectionWarmUp::run, executor);
+    var _ = requireNonNull(aggregator).thenRunAsync(ConnectionWarmUp::run, executor);
   }
 
   /** Waits until the aggregator listens. */
@@ -275,7 +275,7 @@ public final class ServerGroup implements AutoCloseable {
   }
 
   private void failWith(CompletableFuture<?> server) {
-    var unused =
+    var _ =
         server.whenComplete((done, cause) -> {
           if (cause != null) {
             failure.completeExceptionally(cause);

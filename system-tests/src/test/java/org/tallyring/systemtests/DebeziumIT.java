@@ -262,8 +262,7 @@ final class DebeziumIT {
   private static void send(KafkaBroker broker, List<ChangeEvent<String, String>> events) {
     try (KafkaProducer<String, String> producer = broker.producer()) {
       for (ChangeEvent<String, String> event : of(events, "lines").toList()) {
-        var unused =
-            producer.send(new ProducerRecord<>(KafkaBroker.TOPIC, event.key(), event.value()));
+        var _ = producer.send(new ProducerRecord<>(KafkaBroker.TOPIC, event.key(), event.value()));
       }
     }
   }

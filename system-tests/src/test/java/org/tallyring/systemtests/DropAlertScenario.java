@@ -60,7 +60,7 @@ final class DropAlertScenario {
                       .map(metric -> "{\"key\":\"sales\",\"metric\":\"" + metric + "\"}")
                       .collect(Collectors.joining("\n")));
       send.run();
-      var unused = ticks.scheduleWithFixedDelay(send, 0, 200, TimeUnit.MILLISECONDS);
+      var _ = ticks.scheduleWithFixedDelay(send, 0, 200, TimeUnit.MILLISECONDS);
       active.forEach(metric ->
           survivor.retrying(admin ->
               admin.setThreshold(

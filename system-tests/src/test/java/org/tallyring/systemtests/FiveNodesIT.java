@@ -143,7 +143,7 @@ final class FiveNodesIT {
     try (TallyringClient client =
         cluster.security().client().servers(cluster.address(OBSERVER)).deadline(TIMEOUT).build()) {
       Runnable write = () -> client.record("clicks", "sku-" + sent.getAndIncrement() % KEYS);
-      var unused = ticks.scheduleWithFixedDelay(write, 0, 20, TimeUnit.MILLISECONDS);
+      var _ = ticks.scheduleWithFixedDelay(write, 0, 20, TimeUnit.MILLISECONDS);
       writeEveryKey(client, write);
       // Frozen first, so that neither takes over the ranges of the other.
       IntStream.of(nodes).forEach(node -> cluster.node(node).pause());

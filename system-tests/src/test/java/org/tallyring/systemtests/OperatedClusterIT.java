@@ -222,7 +222,7 @@ final class OperatedClusterIT {
     ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
     try (TallyringClient client =
         cluster.security().client().servers(cluster.address(OBSERVER)).deadline(TIMEOUT).build()) {
-      var unused =
+      var _ =
           ticks.scheduleWithFixedDelay(
               () -> client.record("clicks", "sku-" + sent.getAndIncrement() % 50),
               0,

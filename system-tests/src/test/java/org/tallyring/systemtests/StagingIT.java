@@ -76,18 +76,17 @@ final class StagingIT {
   private static void send(String topic, String key, int records) {
     try (KafkaProducer<String, String> producer = broker.producer()) {
       for (int i = 0; i < records; i++) {
-        var unused =
+        var _ =
             producer.send(new ProducerRecord<>(topic, i % 2, null, "{\"sku\":\"" + key + "\"}"));
       }
     }
   }
 
   private TallyProcess begin(Standalone cluster, String topic, String options) {
-    String arguments = "--bootstrap %s --topic %s --key sku --create %s";
-    TallyProcess reader =
-        cluster
-            .tally()
-            .begin("kafka", arguments.formatted(broker.address(), topic, options).split(" "));
+    String arguments =
+        "--bootstrap %s --topic %s --key sku --create %s"
+            .formatted(broker.address(), topic, options);
+    TallyProcess reader = cluster.tally().begin("kafka", arguments.split(" "));
     readers.add(reader);
     return reader;
   }

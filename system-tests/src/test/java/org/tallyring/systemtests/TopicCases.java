@@ -116,7 +116,7 @@ abstract class TopicCases {
     try (KafkaProducer<String, String> producer = broker().producer(Map.of("batch.size", "1024"))) {
       long now = System.currentTimeMillis();
       for (int i = 0; i < records; i++) {
-        var unused =
+        var _ =
             producer.send(
                 new ProducerRecord<>(topic, partition, now - records + i, null, value.apply(i)));
       }

@@ -112,7 +112,7 @@ public class ManualScheduler extends AbstractExecutorService implements Schedule
   }
 
   public void schedule(Runnable task, Duration delay) {
-    var unused = schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -178,13 +178,13 @@ public final class Entrance {
               Context.current().fixedContextExecutor(executors.get()),
               start,
               result::completeExceptionally);
-      var unused = result.whenComplete((response, failure) -> exit.end(result.isCancelled()));
+      var _ = result.whenComplete((response, failure) -> exit.end(result.isCancelled()));
       return result;
     };
   }
 
   private static <R> void relay(CompletableFuture<R> read, CompletableFuture<R> result) {
-    var unused = read.thenApply(result::complete).exceptionally(result::completeExceptionally);
+    var _ = read.thenApply(result::complete).exceptionally(result::completeExceptionally);
     var unusedCancellation = result.whenComplete((response, failure) -> read.cancel(false));
   }
 
@@ -195,7 +195,7 @@ public final class Entrance {
   }
 
   private StatusRuntimeException rejection(String namespace) {
-    var unused = reportedNames.get(namespace).thenAccept(this::countRejection);
+    var _ = reportedNames.get(namespace).thenAccept(this::countRejection);
     return anyRejection();
   }
 

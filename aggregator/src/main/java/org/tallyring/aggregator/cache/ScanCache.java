@@ -115,7 +115,7 @@ public final class ScanCache {
       pending = inFlight.computeIfAbsent(key, added -> new PendingScan());
       pending.waiters++;
     }
-    var unused = abandoned.thenRun(() -> removeWaiter(key, pending));
+    var _ = abandoned.thenRun(() -> removeWaiter(key, pending));
     if (first) {
       var unusedScan =
           CompletableFuture.completedFuture(pending.abandoned)

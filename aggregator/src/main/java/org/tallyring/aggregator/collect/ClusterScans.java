@@ -240,7 +240,7 @@ public final class ClusterScans {
       CompletableFuture<ScanResponse> call =
           calls.to(address, ScanServiceGrpc.getScanMethod(), sent, TIMEOUT);
       if (!call.isDone()) {
-        var unused = abandoned.runAfterEither(rejection, () -> call.cancel(false));
+        var _ = abandoned.runAfterEither(rejection, () -> call.cancel(false));
         if (!calls.inProcessAddresses().contains(address)) {
           probeLater(address, new WeakReference<>(call));
         }
@@ -261,7 +261,7 @@ public final class ClusterScans {
         () -> {
           CompletableFuture<ScanResponse> call = pending.get();
           if (call != null && !call.isDone()) {
-            var unused =
+            var _ =
                 calls
                     .to(
                         address,

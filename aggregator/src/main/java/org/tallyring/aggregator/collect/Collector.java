@@ -281,7 +281,7 @@ public final class Collector implements AutoCloseable {
                   .build(),
               (caughtUp.isDone() ? timeout : MAX_TIMEOUT).plus(longPollWait));
       awaited.addAndGet(weight);
-      var unused =
+      var _ =
           call.whenComplete(
               Tasks.guarded(
                   (response, failure) -> {

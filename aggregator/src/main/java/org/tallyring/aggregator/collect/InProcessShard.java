@@ -70,7 +70,7 @@ public final class InProcessShard {
     } catch (RuntimeException | Error rejected) {
       response = CompletableFuture.failedFuture(rejected);
     }
-    var unused =
+    var _ =
         response.isDone()
             ? response.whenComplete(call::end)
             : response.whenCompleteAsync(call::end, await(call, nanos));
@@ -81,7 +81,7 @@ public final class InProcessShard {
     Pending added =
         new Pending(LongMath.saturatedAdd(now(), nanos), nextId++, continuations.get(), call);
     pending.add(added);
-    var unused = call.whenComplete((response, failure) -> remove(added));
+    var _ = call.whenComplete((response, failure) -> remove(added));
     setTimer();
     return added.executor();
   }

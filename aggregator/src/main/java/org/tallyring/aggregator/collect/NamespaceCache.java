@@ -110,7 +110,7 @@ public final class NamespaceCache implements AutoCloseable {
     loop.schedule(
         () -> {
           if (!fetched.isDone()) {
-            var unused = reload(name).thenAccept(fetched::complete);
+            var _ = reload(name).thenAccept(fetched::complete);
           }
         },
         MAX_RELOAD_WAIT);
@@ -176,7 +176,7 @@ public final class NamespaceCache implements AutoCloseable {
     used.removeAll(names);
     fresh.keySet().retainAll(names);
     if (!names.isEmpty()) {
-      var unused = reloadAll(names);
+      var _ = reloadAll(names);
     }
   }
 
@@ -184,7 +184,7 @@ public final class NamespaceCache implements AutoCloseable {
   private CompletableFuture<Void> reloadAll(Set<String> names) {
     CompletableFuture<Void> reloaded = new CompletableFuture<>();
     loop.schedule(() -> reloaded.complete(null), MAX_RELOAD_WAIT);
-    var unused =
+    var _ =
         calls
             .toAny(
                 AdminServiceGrpc.getListNamespacesMethod(),

@@ -141,7 +141,7 @@ public final class ShardCalls {
     CallFuture<R> future =
         new CallFuture<>(
             () -> call.cancel("the caller cancelled the call", null), departure::wasPossible);
-    var unused =
+    var _ =
         future.whenComplete((message, failure) -> {
           if (departure.wasPossible()) {
             unreachableAddresses.remove(address);

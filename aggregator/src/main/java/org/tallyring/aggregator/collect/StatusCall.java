@@ -54,7 +54,7 @@ public final class StatusCall {
                     calls,
                     addresses.stream().skip(1).limit(result.isDone() ? 0 : MAX_HEDGES),
                     onStatus));
-    var unused = first.runAfterBoth(others, () -> result.complete(fallback.get()));
+    var _ = first.runAfterBoth(others, () -> result.complete(fallback.get()));
     return result;
   }
 

@@ -64,7 +64,7 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
       watch.failed(QueryErrors.conflict("page_size", "a stream"));
       return;
     }
-    var unused =
+    var _ =
         queries
             .run(request, Function.identity())
             .thenAccept(watch::begin)

@@ -27,7 +27,7 @@ final class UnaryReply {
     if (observer instanceof ServerCallStreamObserver<R> call) {
       call.setOnCancelHandler(() -> future.cancel(false));
     }
-    var unused =
+    var _ =
         future
             .thenAccept(response -> {
               observer.onNext(response);

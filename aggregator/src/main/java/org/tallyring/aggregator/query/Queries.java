@@ -143,7 +143,7 @@ public final class Queries {
               }
             })
             .thenApply(conversion);
-    var unused =
+    var _ =
         result.whenComplete((converted, failure) -> {
           if (result.isCancelled()) {
             abandoned.complete(null);
@@ -275,7 +275,7 @@ public final class Queries {
         collected.topology().ownerAddress(request.getNamespace(), request.getKeys(0).toByteArray());
     CompletableFuture<R> call =
         calls.toAny(method, lookup, LOOKUP_TIMEOUT, ShardCalls.Retry.SAFE, owner);
-    var unused = abandoned.thenRun(() -> call.cancel(false));
+    var _ = abandoned.thenRun(() -> call.cancel(false));
     return call;
   }
 

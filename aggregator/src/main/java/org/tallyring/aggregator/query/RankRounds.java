@@ -69,7 +69,7 @@ final class RankRounds {
           for (Rank rank : ranks) {
             // Only this error concerns some keys and not the others.
             if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE) {
-              var unused = alone(ranking, rank);
+              var _ = alone(ranking, rank);
             } else {
               rank.result().completeExceptionally(failure);
             }

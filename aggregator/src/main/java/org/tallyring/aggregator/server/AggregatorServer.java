@@ -119,7 +119,7 @@ public final class AggregatorServer implements AutoCloseable {
     CommonPools.workerGroup().forEach(control::watch);
     services = AggregatorServices.start(config, control);
     health = new SettableHealthChecker(false);
-    var unused = services.complete().thenRun(() -> health.setHealthy(true));
+    var _ = services.complete().thenRun(() -> health.setHealthy(true));
 
     ServerLimits limits = config.limits();
     InFlightCalls inFlight = new InFlightCalls(limits.calls());
@@ -380,7 +380,7 @@ public final class AggregatorServer implements AutoCloseable {
   public void close() {
     health.setHealthy(false);
     List<InetSocketAddress> addresses = List.copyOf(server.activePorts().keySet());
-    var unused = server.closeAsync();
+    var _ = server.closeAsync();
     CompletableFuture<Void> portsClosed = new CompletableFuture<>();
     awaitPortsClosed(addresses, portsClosed);
     try {

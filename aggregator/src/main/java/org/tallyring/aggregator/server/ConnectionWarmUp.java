@@ -43,7 +43,7 @@ public final class ConnectionWarmUp {
         try (Socket connection = new Socket(loopback, server.activeLocalPort())) {
           connection.setSoTimeout(TIMEOUT_MILLIS);
           connection.getOutputStream().write(REQUEST);
-          var unused = connection.getInputStream().read(new byte[1 << 10]);
+          var _ = connection.getInputStream().read(new byte[1 << 10]);
         }
       }
     } catch (IOException | RuntimeException failure) {

@@ -71,14 +71,14 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
   void begin() {
     begun = true;
     streams.endAll();
-    var unused = http2.close();
+    var _ = http2.close();
   }
 
   /** Rejects new calls. The future completes when the last response has been written. */
   CompletableFuture<Void> rejectNewCalls() {
     rejecting = true;
     // A load balancer may have sent the clients back here.
-    var unused = http2.close();
+    var _ = http2.close();
     if (inFlight.get() == 0) {
       idle.complete(null);
     }
@@ -96,7 +96,7 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
     }
     // Counted before the check, so that no accepted call is missed.
     inFlight.incrementAndGet();
-    var unused = context.log().whenComplete().thenRun(this::finished);
+    var _ = context.log().whenComplete().thenRun(this::finished);
     if (rejecting && !ALWAYS_SERVED.contains(context.path())) {
       throw shuttingDown();
     }

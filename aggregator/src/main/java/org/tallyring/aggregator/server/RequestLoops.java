@@ -34,7 +34,7 @@ final class RequestLoops implements Scheduler {
 
       @Override
       public void schedule(Runnable task, Duration delay) {
-        var unused = worker.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = worker.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
       }
     };
   }

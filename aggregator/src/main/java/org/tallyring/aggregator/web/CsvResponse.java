@@ -72,7 +72,7 @@ final class CsvResponse {
       writer.close();
       return;
     }
-    var unused =
+    var _ =
         writer
             .whenConsumed()
             .thenComposeAsync(consumed -> nextPage.get(), context.eventLoop())

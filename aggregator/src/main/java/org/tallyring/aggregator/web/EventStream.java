@@ -63,7 +63,7 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
   public void beforeStart(ClientCallStreamObserver<WatchEventsRequest> call) {
     call.disableAutoRequestWithInitial(1);
     shard = call;
-    var unused =
+    var _ =
         response
             .whenComplete()
             .whenComplete((done, failure) -> call.cancel("the client disconnected", null));
@@ -76,7 +76,7 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
       ScheduledFuture<?> heartbeat =
           timer.scheduleAtFixedRate(
               this::sendHeartbeat, HEARTBEAT_SECONDS, HEARTBEAT_SECONDS, TimeUnit.SECONDS);
-      var unused = response.whenComplete().whenComplete((done, failure) -> heartbeat.cancel(false));
+      var _ = response.whenComplete().whenComplete((done, failure) -> heartbeat.cancel(false));
       started.complete(response);
     }
     List<Map<String, Object>> events = new ArrayList<>();
@@ -98,13 +98,13 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
       text.append("id: ").append(message.getResumeToken()).append("\n\n");
     }
     if (text.length() == 0 || response.tryWrite(HttpData.ofUtf8(text.toString()))) {
-      var unused = response.whenConsumed().thenRun(this::requestNext);
+      var _ = response.whenConsumed().thenRun(this::requestNext);
     }
   }
 
   private void sendHeartbeat() {
     // Returns false after the client disconnects, which also cancels this timer.
-    boolean unused = response.tryWrite(HEARTBEAT);
+    boolean _ = response.tryWrite(HEARTBEAT);
   }
 
   private void requestNext() {

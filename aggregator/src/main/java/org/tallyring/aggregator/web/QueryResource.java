@@ -345,7 +345,7 @@ final class QueryResource {
   private static <R> CompletableFuture<R> whileAwaited(
       ServiceRequestContext context, CompletableFuture<R> query) {
     if (!query.isDone()) {
-      var unused = context.log().whenComplete().thenRun(() -> query.cancel(false));
+      var _ = context.log().whenComplete().thenRun(() -> query.cancel(false));
     }
     return query;
   }

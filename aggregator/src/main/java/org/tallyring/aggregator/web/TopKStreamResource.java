@@ -79,8 +79,7 @@ final class TopKStreamResource {
             context.request().headers().get(LAST_EVENT_ID, ""));
     watches.begin(request, stream);
     context.clearRequestTimeout();
-    var unused =
-        response.whenComplete().whenComplete((done, failure) -> watches.end(request, stream));
+    var _ = response.whenComplete().whenComplete((done, failure) -> watches.end(request, stream));
     response.write(STREAM);
     stream.onResult(first);
     lifetime.limit(context, response::close);

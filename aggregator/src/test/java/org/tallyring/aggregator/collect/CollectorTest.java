@@ -120,7 +120,7 @@ final class CollectorTest {
       }
       readingsUntilBug.set(reading);
       // The manual loop passes on what a real one logs.
-      var unused = catchThrowable(() -> loop.advance(Collector.PERIOD));
+      var _ = catchThrowable(() -> loop.advance(Collector.PERIOD));
       readingsUntilBug.set(0);
       loop.advance(Collector.UNREAD_PERIOD.plus(Collector.PERIOD));
 

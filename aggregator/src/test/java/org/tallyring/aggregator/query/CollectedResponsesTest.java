@@ -111,7 +111,7 @@ final class CollectedResponsesTest {
   void theResultOfAScanIsNotKept() {
     start();
 
-    var unused = run(topOfCurrentHour().addInclude("clicks").build());
+    var _ = run(topOfCurrentHour().addInclude("clicks").build());
 
     assertThat(maxAge).hasValue(-1);
     assertThat(responses.has("top")).isFalse();
@@ -120,7 +120,7 @@ final class CollectedResponsesTest {
   @Test
   void aDeletedNamespaceHasNoResponse() {
     start();
-    var unused = run(topOfCurrentHour().build());
+    var _ = run(topOfCurrentHour().build());
 
     namespaces.remove("default");
 

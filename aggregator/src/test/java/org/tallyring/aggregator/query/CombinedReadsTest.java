@@ -92,7 +92,7 @@ final class CombinedReadsTest {
               requests);
       collector.start();
       // Loads the namespace.
-      var unused = run(List.of(rankOf("key-0")));
+      var _ = run(List.of(rankOf("key-0")));
       called.clear();
     }
 

@@ -255,7 +255,7 @@ final class SelectiveCollectionTest {
         Objects.requireNonNull(owner), new InProcessShard(methods, loop, () -> loop));
 
     for (int i = 0; i < 4; i++) {
-      var unused =
+      var _ =
           queries.rerun(
               QueryRequest.newBuilder().addKeys(ByteString.copyFromUtf8("key-0")).build());
     }

@@ -102,7 +102,7 @@ final class CancelledCallsTest {
   /** Returns once the server's event loop has handled all that was sent on the connection. */
   private void awaitServer() {
     for (int turn = 0; turn < 5; turn++) {
-      var unused =
+      var _ =
           HealthGrpc.newBlockingStub(running.channel)
               .check(HealthCheckRequest.getDefaultInstance());
     }

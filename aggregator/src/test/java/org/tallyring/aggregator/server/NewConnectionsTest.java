@@ -46,7 +46,7 @@ final class NewConnectionsTest {
     assertThat(connect().isOpen()).isFalse();
 
     open.get(0).writeInbound(Unpooled.wrappedBuffer(new byte[4]));
-    var unused = open.get(1).close();
+    var _ = open.get(1).close();
     for (EmbeddedChannel connection : open.subList(0, 3)) {
       connection.advanceTimeBy(NewConnections.MAX_WAIT_MILLIS, TimeUnit.MILLISECONDS);
       assertThat(waiting).hasValue(NewConnections.MAX_WAITING - 2);

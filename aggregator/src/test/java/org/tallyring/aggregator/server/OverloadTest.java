@@ -175,7 +175,7 @@ final class OverloadTest {
         .until(() -> {
           for (int i = 0; i < 10; i++) {
             scan.setContains(ByteString.copyFromUtf8(flood.size() + "-" + i));
-            var unused = QueryServiceGrpc.newFutureStub(running.channel).query(scan.build());
+            var _ = QueryServiceGrpc.newFutureStub(running.channel).query(scan.build());
           }
           sendFlood("third", 50);
           return !shedCalls().isEmpty();
@@ -192,7 +192,7 @@ final class OverloadTest {
     Lists.reverse(List.copyOf(flood.values())).forEach(call -> call.cancel(true));
     RecordRequest.Builder last = RecordRequest.newBuilder().setNamespace("other");
     last.addIncrementsBuilder().setKey(ByteString.copyFromUtf8("last"));
-    var unused = CounterServiceGrpc.newBlockingStub(running.channel).record(last.build());
+    var _ = CounterServiceGrpc.newBlockingStub(running.channel).record(last.build());
     await().until(() -> received.values().stream().allMatch(Context::isCancelled));
 
     assertThat(received).doesNotContainKey("flood-299");

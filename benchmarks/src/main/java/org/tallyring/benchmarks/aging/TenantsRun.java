@@ -171,8 +171,7 @@ public final class TenantsRun implements Callable<Integer> {
           for (int i = next.getAndIncrement(); i < tenants; i = next.getAndIncrement()) {
             var request =
                 CreateNamespaceRequest.newBuilder().setNamespace(TenantEvents.definition(i));
-            var unused =
-                admin.withDeadlineAfter(1, TimeUnit.MINUTES).createNamespace(request.build());
+            var _ = admin.withDeadlineAfter(1, TimeUnit.MINUTES).createNamespace(request.build());
           }
         };
     AgingRun.report(

@@ -149,7 +149,7 @@ final class Load implements AutoCloseable {
     TallyringClient previous = reader;
     reader = TallyringClient.builder().servers(aggregators).build();
     // A read may be about to use it.
-    var unused = timer.schedule(previous::close, READ_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    var _ = timer.schedule(previous::close, READ_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     closeLibraries();
     for (Library library : selected) {
       libraries.put(library, library.start(scripts, aggregators));
@@ -183,7 +183,7 @@ final class Load implements AutoCloseable {
   }
 
   private void time(String name, long started, CompletableFuture<?> write) {
-    var unused =
+    var _ =
         write.whenComplete((result, failure) -> {
           observe(name, started);
           if (failure != null) {
@@ -201,7 +201,7 @@ final class Load implements AutoCloseable {
     if (!readSlots.tryAcquire()) {
       return;
     }
-    var unused =
+    var _ =
         reader
             .async(READ_TIMEOUT)
             .query(query)

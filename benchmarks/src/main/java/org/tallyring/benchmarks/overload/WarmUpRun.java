@@ -163,7 +163,7 @@ public final class WarmUpRun implements Callable<Integer> {
     long start = System.nanoTime();
     for (int i = 0; i < count; i++) {
       String key = StubCalls.key(ThreadLocalRandom.current().nextInt(StubCalls.KEYS));
-      var unused =
+      var _ =
           client
               .recordAsync(Increment.builder(StubCalls.METRIC, key).build())
               .whenComplete((result, failure) ->

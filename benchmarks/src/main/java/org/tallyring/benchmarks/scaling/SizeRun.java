@@ -220,7 +220,7 @@ public final class SizeRun implements Callable<Integer> {
           () -> {
             traffic.timeWrites(client);
             // Drops the figures of the comparison before, and of the writes that it held back.
-            var unused = traffic.takeFigures();
+            var _ = traffic.takeFigures();
             step.getValue().run();
             cluster.awaitBalanced();
             traffic.timeWrites(client);

@@ -19,7 +19,7 @@ final class SentCounts {
   void add(int metric, int rank) {
     // An atomic update waits for its cache miss, which would slow a single sender at its peak.
     if (concurrent) {
-      int unused = (int) COUNT.getAndAdd(byMetric[metric], rank, 1);
+      int _ = (int) COUNT.getAndAdd(byMetric[metric], rank, 1);
     } else {
       byMetric[metric][rank]++;
     }

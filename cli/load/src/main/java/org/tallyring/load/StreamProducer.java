@@ -117,7 +117,7 @@ final class StreamProducer implements Target {
         if (waits) {
           completed(metric, rank, dueNanos, await(client.recordAsync(increment(name, key))));
         } else if (sampled) {
-          var unused =
+          var _ =
               client
                   .recordAsync(increment(name, key))
                   .whenComplete((result, failure) -> completed(metric, rank, dueNanos, failure));

@@ -52,7 +52,7 @@ final class Demo implements AutoCloseable {
                     .build(),
             request -> connection.admin(stub -> stub.setThreshold(request)));
     Demo demo = new Demo(console, connection, shop);
-    var unused = demo.screen.scheduleAtFixedRate(demo::draw, 1, 1, TimeUnit.SECONDS);
+    var _ = demo.screen.scheduleAtFixedRate(demo::draw, 1, 1, TimeUnit.SECONDS);
     return demo;
   }
 

@@ -156,7 +156,7 @@ public final class ServerRoles implements Roles {
     ServerGroup servers = new ServerGroup(() -> ProcessMetrics.registry(bookie.dataDir()));
     KnownNoise.expectAbsentVoters(true);
     CompletableFuture<Boolean> quiet = new CompletableFuture<>();
-    var unused =
+    var _ =
         quiet
             .completeOnTimeout(false, QUIET_START_SECONDS, TimeUnit.SECONDS)
             .thenAccept(KnownNoise::expectAbsentVoters);
@@ -219,7 +219,7 @@ public final class ServerRoles implements Roles {
                 "%s is started; waiting for a quorum of %d of %d servers"
                     .formatted(name, voters / 2 + 1, voters));
           }
-          var unused = serving.thenRun(() -> printReady("zookeeper", config.host(), config.port()));
+          var _ = serving.thenRun(() -> printReady("zookeeper", config.host(), config.port()));
           return servers;
         },
         clientPort(config, addresses),

@@ -52,7 +52,7 @@ final class StorageTlsSetup {
         ServerCertificates.open(tls.certificate(), tls.key(), tls.authorities());
     ScheduledExecutorService timer = LoggingScheduler.daemon("storage-certificates");
     long seconds = Credentials.READ_EVERY.toSeconds();
-    var unused = timer.scheduleWithFixedDelay(files::reload, seconds, seconds, TimeUnit.SECONDS);
+    var _ = timer.scheduleWithFixedDelay(files::reload, seconds, seconds, TimeUnit.SECONDS);
     return files;
   }
 }

@@ -32,7 +32,7 @@ public interface EventLoop extends Scheduler, AutoCloseable {
 
   /** Throws the failure of a future in a task, because a future swallows what its stages throw. */
   default void supervise(CompletableFuture<?> stages) {
-    var unused =
+    var _ =
         stages.whenComplete((result, failure) -> {
           if (failure != null) {
             execute(stages::join);

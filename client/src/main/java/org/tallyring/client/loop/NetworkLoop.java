@@ -71,7 +71,7 @@ public final class NetworkLoop implements EventLoop {
   @Override
   public void schedule(Runnable task, Duration delay) {
     try {
-      var unused = thread.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = thread.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException ended) {
       // The loop is closed, so the task is dropped.
     }
@@ -92,7 +92,7 @@ public final class NetworkLoop implements EventLoop {
   @Override
   public void close() {
     closed = true;
-    var unused = thread.shutdownGracefully(0, 0, TimeUnit.NANOSECONDS);
+    var _ = thread.shutdownGracefully(0, 0, TimeUnit.NANOSECONDS);
     daemon.awaitEnd();
   }
 

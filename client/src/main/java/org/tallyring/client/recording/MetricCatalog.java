@@ -99,7 +99,7 @@ public final class MetricCatalog {
       return known.requestedAt - recordedAt >= GRACE.toNanos() ? missing(row) : null;
     }
     try {
-      var unused = known.metrics.resolve(row);
+      var _ = known.metrics.resolve(row);
       return null;
     } catch (TallyringException inexact) {
       return isFresh(known) ? inexact : null;
@@ -154,7 +154,7 @@ public final class MetricCatalog {
   }
 
   void refreshInBackground() {
-    var unused = refresh();
+    var _ = refresh();
   }
 
   /** Starts a lookup, unless one is in flight. The future completes when it has ended. */

@@ -182,14 +182,14 @@ public record Row(
 
   private void addTo(Increment.Builder increment, boolean single) {
     if (!single) {
-      var unused =
+      var _ =
           decimalDelta == null
               ? increment.amount(metric, delta)
               : increment.amount(metric, decimalDelta);
     } else if (kind.isValue()) {
-      var unused = decimalDelta == null ? increment.value(delta) : increment.value(decimalDelta);
+      var _ = decimalDelta == null ? increment.value(delta) : increment.value(decimalDelta);
     } else {
-      var unused = decimalDelta == null ? increment.delta(delta) : increment.delta(decimalDelta);
+      var _ = decimalDelta == null ? increment.delta(delta) : increment.delta(decimalDelta);
     }
   }
 }

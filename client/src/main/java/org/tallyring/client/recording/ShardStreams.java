@@ -88,7 +88,7 @@ final class ShardStreams implements ShardStream.Listener {
     reachability.probe(server);
     stream.monitor();
     try {
-      var unused =
+      var _ =
           ClientCalls.asyncBidiStreamingCall(
               channels
                   .channel(server)

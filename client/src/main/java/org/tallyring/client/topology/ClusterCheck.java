@@ -77,7 +77,7 @@ final class ClusterCheck implements ClientInterceptor {
       peer = known;
       requestTopology(channel, known.topology);
     }
-    var unused =
+    var _ =
         known.topology.whenComplete((topology, failure) -> {
           String reason = failure == null ? violation(topology) : ShardChannels.textOf(failure);
           if (reason == null) {

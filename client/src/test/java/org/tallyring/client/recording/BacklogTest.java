@@ -158,7 +158,7 @@ final class BacklogTest {
       return Fault.NONE;
     });
     for (int i = 0; i < 2; i++) {
-      var unused = harness.recorder.recordAsync(row("likes", null));
+      var _ = harness.recorder.recordAsync(row("likes", null));
       harness.advance(Duration.ofSeconds(1));
     }
     slow.complete(namespace("likes", 0));

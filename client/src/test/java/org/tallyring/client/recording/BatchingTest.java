@@ -192,7 +192,7 @@ final class BatchingTest {
   @Test
   void aFewCallersDoNotWaitForEachOthersShards() {
     measureRoundTrips();
-    var unused = harness.record(key(0, 0), 1);
+    var _ = harness.record(key(0, 0), 1);
     harness.loop.runAll();
     CompletableFuture<RecordResult> other = harness.record(key(1, 0), 1);
     harness.advance(ROUND_TRIP);
@@ -206,7 +206,7 @@ final class BatchingTest {
     harness.cluster.faults(
         request -> request.getBatch().getRangeId() == 0 ? Fault.ANSWER_LOST : Fault.NONE);
     for (int caller = 0; caller < 10; caller++) {
-      var unused = harness.record(key(0, caller), 1);
+      var _ = harness.record(key(0, caller), 1);
     }
     harness.advance(Round.MAX_WAIT);
 
@@ -221,14 +221,13 @@ final class BatchingTest {
   private void measureRoundTrips() {
     harness.cluster.delays(() -> ROUND_TRIP);
     for (int call = 0; call < 100; call++) {
-      var unused = harness.record(key(call % 2, 0), 1);
+      var _ = harness.record(key(call % 2, 0), 1);
       harness.advance(ROUND_TRIP);
     }
   }
 
   private static void callRepeatedly(RecorderHarness harness, Random keys) {
-    var unused =
-        harness.record("key-" + keys.nextInt(), 1).thenRun(() -> callRepeatedly(harness, keys));
+    var _ = harness.record("key-" + keys.nextInt(), 1).thenRun(() -> callRepeatedly(harness, keys));
   }
 
   @ParameterizedTest

@@ -388,7 +388,7 @@ final class RecorderTest {
 
   /** Records first, because the subscription that this opens would reveal the move. */
   private void moveSilently() {
-    var unused = harness.record("first", 1);
+    var _ = harness.record("first", 1);
     harness.advance(Duration.ofMillis(3));
     harness.cluster.moveSilently(0, 1);
   }

@@ -29,7 +29,7 @@ record EarlierGroups(TopicAdmin admin, TopicSource source, @Nullable String form
       commits.values().removeIf(commit -> countsIdOf(commit) != Checkpoint.UNKNOWN);
     }
     commits.putAll(ofLineage());
-    return commits;
+    return Map.copyOf(commits);
   }
 
   /** Queries each partition's commit for the current counts, or else for their nearest ancestor. */
@@ -53,7 +53,7 @@ record EarlierGroups(TopicAdmin admin, TopicSource source, @Nullable String form
         }
       }
     }
-    return commits;
+    return Map.copyOf(commits);
   }
 
   private static long countsIdOf(OffsetAndMetadata commit) {

@@ -109,7 +109,7 @@ final class TopicSource {
 
   /** Queries the parts that the cluster knows now. */
   Collection<String> parts() {
-    var unused = recorder().countedUpTo("0");
+    var _ = recorder().countedUpTo("0");
     return recorder().parts();
   }
 

@@ -75,7 +75,7 @@ final class S3Lease implements AutoCloseable {
     }
     requireHeld();
     long period = term.toNanos() / RENEWALS_PER_TERM;
-    var unused = timer.scheduleWithFixedDelay(this::renew, period, period, TimeUnit.NANOSECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::renew, period, period, TimeUnit.NANOSECONDS);
   }
 
   /** Writes the own object, deletes expired ones, and returns the others with their timestamps. */

@@ -94,7 +94,7 @@ final class S3HttpClientTest {
   void retriesAnUploadThatTheServerStopsReading(String scheme) throws IOException {
     String endpoint = scheme + "://" + listen("stalling", scheme);
 
-    var unused = threads.submit(() -> upload(endpoint, Map.of(), Duration.ofSeconds(1), 16 << 20));
+    var _ = threads.submit(() -> upload(endpoint, Map.of(), Duration.ofSeconds(1), 16 << 20));
 
     await().until(() -> requests.size() > 1);
   }
@@ -142,7 +142,7 @@ final class S3HttpClientTest {
     ServerSocket listener =
         closer.register(
             new ServerSocket(0, 50, InetAddress.getByAddress(new byte[] {127, 0, 0, 1})));
-    var unused =
+    var _ =
         threads.submit(() -> {
           while (true) {
             Socket socket = listener.accept();

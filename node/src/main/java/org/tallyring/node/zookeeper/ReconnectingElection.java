@@ -32,7 +32,7 @@ class ReconnectingElection extends FastLeaderElection {
     // Closing a TLS connection can block, so it gets its own thread.
     ScheduledExecutorService timer = LoggingScheduler.daemon("election-timer");
     try {
-      var unused =
+      var _ =
           timer.scheduleWithFixedDelay(
               connections::softHalt, RECONNECT_SECONDS, RECONNECT_SECONDS, TimeUnit.SECONDS);
       return super.lookForLeader();

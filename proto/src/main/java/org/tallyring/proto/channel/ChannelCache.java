@@ -123,7 +123,7 @@ public final class ChannelCache {
     }
     // Calls in flight on an earlier connection still complete.
     known.channel.shutdown();
-    // Not the record's equals, after which JDK 17 retains the class loader of the channels.
+    // Not the record's equals, after which the JDK can retain the class loader of the channels.
     return channels.compute(
             address,
             (same, current) ->

@@ -116,7 +116,7 @@ final class IdleCheck implements ClientInterceptor {
         && channel != null
         && channel.getState(false) == ConnectivityState.READY
         && checking.compareAndSet(false, true)) {
-      var unused =
+      var _ =
           after(GRACE.toNanos())
               .thenCompose(ignored ->
                   isSilent(channel, last)
@@ -132,7 +132,7 @@ final class IdleCheck implements ClientInterceptor {
 
   private CompletableFuture<Void> compare(ManagedChannel channel, long since) {
     // Its response passes this interceptor. A slow call alone says nothing about the connection.
-    var unused = probe(channel);
+    var _ = probe(channel);
     ManagedChannel other = newChannel.get();
     long startedAt = System.nanoTime();
     return probe(other)

@@ -88,7 +88,7 @@ final class LenientHostResolver extends NameResolver {
   private void deliver(ResolutionResult result) {
     resolving = false;
     if (listener != null) {
-      var unused = listener.onResult2(result);
+      var _ = listener.onResult2(result);
     }
   }
 

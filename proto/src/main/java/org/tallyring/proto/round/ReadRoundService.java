@@ -133,7 +133,7 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
     <R> void sendAll(List<CompletableFuture<R>> reads) {
       for (int i = 0; i < reads.size(); i++) {
         ReadOutcome.Builder outcome = ReadOutcome.newBuilder().setIndex(i);
-        var unused = reads.get(i).whenComplete((result, failure) -> add(outcome, result, failure));
+        var _ = reads.get(i).whenComplete((result, failure) -> add(outcome, result, failure));
       }
       synchronized (this) {
         started = true;

@@ -189,7 +189,7 @@ public final class RoundChannels {
         if (shared) {
           read.fail(status, trailers);
         } else {
-          var unused = read.goAlone();
+          var _ = read.goAlone();
         }
       }
     }

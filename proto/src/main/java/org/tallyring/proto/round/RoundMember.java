@@ -67,7 +67,7 @@ final class RoundMember<Q, R> extends ClientCall<Q, R> {
     if (SmallReads.isSmall(Objects.requireNonNull(request))) {
       join.accept(this);
     } else {
-      var unused = goAlone();
+      var _ = goAlone();
     }
   }
 
@@ -79,7 +79,7 @@ final class RoundMember<Q, R> extends ClientCall<Q, R> {
 
   /** Runs an action when the caller cancels the call, or now if it has. */
   void onCancel(Runnable action) {
-    var unused = cancelled.thenRun(action);
+    var _ = cancelled.thenRun(action);
   }
 
   boolean hasEnded() {

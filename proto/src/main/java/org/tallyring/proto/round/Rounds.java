@@ -85,7 +85,7 @@ public final class Rounds<K, C> {
       // Otherwise other threads could keep this one in an endless recursion.
       scheduler.schedule(leaveNext, Duration.ZERO);
     } else {
-      var unused = ended.whenComplete((done, failure) -> leaveNext.run());
+      var _ = ended.whenComplete((done, failure) -> leaveNext.run());
     }
   }
 }

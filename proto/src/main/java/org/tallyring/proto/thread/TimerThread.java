@@ -35,7 +35,7 @@ public final class TimerThread implements AutoCloseable {
   public void onTimeout(CompletableFuture<?> awaited, Duration delay, Runnable task) {
     if (!awaited.isDone()) {
       Future<?> timeout = schedule(task, delay);
-      var unused = awaited.whenComplete((result, failure) -> timeout.cancel(false));
+      var _ = awaited.whenComplete((result, failure) -> timeout.cancel(false));
     }
   }
 

@@ -72,7 +72,7 @@ final class RoundChannelsTest {
                   @Override
                   public void getCounts(
                       GetCountsRequest request, StreamObserver<GetCountsResponse> call) {
-                    var unused = serve(request).thenAccept(call::onNext).thenRun(call::onCompleted);
+                    var _ = serve(request).thenAccept(call::onNext).thenRun(call::onCompleted);
                   }
                 })
             .intercept(new Recording())
@@ -208,7 +208,7 @@ final class RoundChannelsTest {
 
   @Test
   void aSlowReadDelaysNeitherItsRoundNorTheNextForLong() throws ExecutionException {
-    var unused = hold("slow");
+    var _ = hold("slow");
     var slow = read("slow");
     var beside = read("a");
     turn();
@@ -221,7 +221,7 @@ final class RoundChannelsTest {
 
   @Test
   void aSilentRoundDelaysTheNextOnlyBriefly() throws ExecutionException {
-    var unused = hold("slow");
+    var _ = hold("slow");
     var slow = read("slow");
     turn();
     var later = read("a");
@@ -232,7 +232,7 @@ final class RoundChannelsTest {
 
   @Test
   void theServerStopsOnceEveryCallerHasLeft() {
-    var unused = hold("a");
+    var _ = hold("a");
     var reads = List.of(read("a"), read("a"));
     turn();
     reads.get(0).cancel(true);

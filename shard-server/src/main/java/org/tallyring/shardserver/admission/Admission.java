@@ -207,7 +207,7 @@ public final class Admission {
 
   private void define(NamespaceDefinition namespace) {
     if (definitions.isNewer(namespace)) {
-      var unused =
+      var _ =
           pipeline.enqueue(
               JournalEntry.newBuilder()
                   .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))

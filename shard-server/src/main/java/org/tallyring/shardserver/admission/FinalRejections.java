@@ -66,7 +66,7 @@ final class FinalRejections {
     Attempt attempt = Attempt.of(submission);
     CompletableFuture<RecordStreamResponse> pending = inFlight.get(attempt);
     if (pending != null) {
-      var unused = pending.thenAccept(response -> submission.respond(response.toBuilder()));
+      var _ = pending.thenAccept(response -> submission.respond(response.toBuilder()));
       return true;
     }
     BatchRejected stored =
@@ -134,7 +134,7 @@ final class FinalRejections {
             .setRequestFingerprint(attempt.fingerprint)
             .setNamespaceUid(namespaceUid)
             .setResponse(response.toByteString());
-    var unused =
+    var _ =
         pipeline
             .enqueue(JournalEntry.newBuilder().setBatchRejected(rejection).build())
             .whenComplete((applied, failure) -> {

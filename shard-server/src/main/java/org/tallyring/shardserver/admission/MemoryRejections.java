@@ -90,7 +90,7 @@ final class MemoryRejections {
       AcceptedBatch.Builder empty = withoutRows(batch, Long.MIN_VALUE, List.of());
       part.forEach(each -> empty.putActiveDays(each.key, each.day));
       // A failure ends the ownership term, and this object with it.
-      var unused = enqueue(empty).thenRun(() -> part.forEach(inFlight::remove));
+      var _ = enqueue(empty).thenRun(() -> part.forEach(inFlight::remove));
     }
   }
 
@@ -120,7 +120,7 @@ final class MemoryRejections {
             .distinct()
             .mapToObj(columns::metric)
             .toList();
-    var unused = enqueue(withoutRows(batch, Math.min(earliest, batch.nowMillis), metrics));
+    var _ = enqueue(withoutRows(batch, Math.min(earliest, batch.nowMillis), metrics));
   }
 
   private static AcceptedBatch.Builder withoutRows(

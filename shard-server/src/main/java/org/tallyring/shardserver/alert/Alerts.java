@@ -129,7 +129,7 @@ public final class Alerts implements AutoCloseable {
   private void scheduleCheck() {
     if (!closed && !targets.isEmpty() && !checkScheduled) {
       checkScheduled = true;
-      var unused = executor.schedule(this::check, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = executor.schedule(this::check, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -88,7 +88,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
               head.complete(info);
               return HttpResponse.BodySubscribers.discarding();
             });
-    var unused =
+    var _ =
         fullResponse.whenComplete((response, failure) -> {
           if (failure != null) {
             head.completeExceptionally(failure);

@@ -131,7 +131,7 @@ final class RangeWebhooks {
 
   /** Passes on the result of a call, or null after any failure, which the caller must retry. */
   private <T> void call(Supplier<CompletableFuture<T>> call, Consumer<@Nullable T> next) {
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(call)
             .thenCompose(Supplier::get)
             .whenComplete((result, failure) -> {

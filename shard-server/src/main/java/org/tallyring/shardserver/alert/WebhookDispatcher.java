@@ -168,7 +168,7 @@ final class WebhookDispatcher {
       // The jitter lets the first range find out whether the receiver still limits the rate.
       backingOff = true;
       long delay = pause.toMillis() + 1 + random.nextLong(INITIAL_BACKOFF_MILLIS);
-      var unused = executor.schedule(this::retry, delay, TimeUnit.MILLISECONDS);
+      var _ = executor.schedule(this::retry, delay, TimeUnit.MILLISECONDS);
     }
     if (event != null && !backingOff && !isGone()) {
       send(event);

@@ -46,7 +46,7 @@ public interface Environment {
     if (!future.isDone()) {
       Runnable fail = () -> future.completeExceptionally(new TimeoutException());
       Future<?> pending = timer().schedule(fail, timeout.toNanos(), TimeUnit.NANOSECONDS);
-      var unused = future.whenComplete((result, failure) -> pending.cancel(false));
+      var _ = future.whenComplete((result, failure) -> pending.cancel(false));
     }
     return future;
   }

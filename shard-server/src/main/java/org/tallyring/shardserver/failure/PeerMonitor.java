@@ -292,8 +292,7 @@ public final class PeerMonitor implements AutoCloseable {
   }
 
   private void send(PeerLink link, Supplier<CompletableFuture<?>> heartbeat) {
-    var unused =
-        heartbeat.get().whenComplete((time, failure) -> completed(link, heartbeat, failure));
+    var _ = heartbeat.get().whenComplete((time, failure) -> completed(link, heartbeat, failure));
   }
 
   private synchronized void completed(

@@ -68,7 +68,7 @@ public final class CallThreads implements ServerCallExecutorSupplier, AutoClosea
 
       @Override
       public void schedule(Runnable task, Duration delay) {
-        var unused = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
       }
     };
   }

@@ -70,7 +70,7 @@ final class ConnectionLimiter {
         connection.unsafe().closeForcibly();
         return;
       }
-      var unused = connection.closeFuture().addListener(closed -> open.decrementAndGet());
+      var _ = connection.closeFuture().addListener(closed -> open.decrementAndGet());
       context.fireChannelRead(accepted);
     }
   }

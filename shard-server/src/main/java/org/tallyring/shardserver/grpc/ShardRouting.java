@@ -80,7 +80,7 @@ public final class ShardRouting {
   private void pauseElsewhere(PauseWebhookRequest pause) {
     for (Member member : watch.view().members().values()) {
       if (!member.getId().equals(shard.id())) {
-        var unused =
+        var _ =
             peers
                 .ranges(member.getAddress())
                 .withDeadlineAfter(PAUSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

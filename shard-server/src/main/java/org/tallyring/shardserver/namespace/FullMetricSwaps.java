@@ -45,7 +45,7 @@ public final class FullMetricSwaps {
     String name = namespace.getName() + "/" + metric;
     if (inProgress.add(name)) {
       // A later revision may have higher limits.
-      var unused =
+      var _ =
           editor
               .change(
                   namespace.getName(),

@@ -95,7 +95,7 @@ final class QuotaCoordinator {
     if (firstRound == null) {
       firstRound = round;
     }
-    var unused = round.whenComplete((done, failure) -> call(peer -> !peer.unsent.isEmpty()));
+    var _ = round.whenComplete((done, failure) -> call(peer -> !peer.unsent.isEmpty()));
   }
 
   private synchronized void call(Predicate<Peer> needed) {

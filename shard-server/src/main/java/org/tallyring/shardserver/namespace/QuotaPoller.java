@@ -67,7 +67,7 @@ public final class QuotaPoller {
 
   /** Polls until the scheduler shuts down. */
   public void start(ScheduledExecutorService scheduler) {
-    var unused =
+    var _ =
         scheduler.scheduleWithFixedDelay(
             this::poll, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }

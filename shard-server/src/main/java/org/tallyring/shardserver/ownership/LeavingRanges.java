@@ -23,7 +23,7 @@ final class LeavingRanges {
   CompletableFuture<Optional<HandOffResult>> release(RangeHandle range) {
     Leaving left = new Leaving(range, range.term().release());
     leaving.add(left);
-    var unused = left.released().thenRun(() -> leaving.remove(left));
+    var _ = left.released().thenRun(() -> leaving.remove(left));
     return left.released();
   }
 

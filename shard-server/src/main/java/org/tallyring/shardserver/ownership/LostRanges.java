@@ -78,7 +78,7 @@ final class LostRanges {
   void restartBackoff() {
     delayMillis = FIRST_DELAY_MILLIS;
     if (!backingOff.isEmpty()) {
-      var unused = scheduler.schedule(retry, delayMillis, TimeUnit.MILLISECONDS);
+      var _ = scheduler.schedule(retry, delayMillis, TimeUnit.MILLISECONDS);
     }
   }
 

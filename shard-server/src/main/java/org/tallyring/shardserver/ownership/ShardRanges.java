@@ -259,7 +259,7 @@ public final class ShardRanges {
   private void hold(RangeHandle range) {
     requireCurrentView(range);
     held.put(range.rangeId(), range);
-    var unused = open(range).thenRun(() -> opened(range));
+    var _ = open(range).thenRun(() -> opened(range));
   }
 
   private CompletableFuture<Void> open(RangeHandle range) {
@@ -284,7 +284,7 @@ public final class ShardRanges {
       return range;
     }
     if (standby.isPresent()) {
-      var unused = range.term().release();
+      var _ = range.term().release();
     }
     if (!memoryRetryScheduled) {
       memoryRetryScheduled = true;
@@ -394,12 +394,12 @@ public final class ShardRanges {
                   + ")"));
     }
     CompletableFuture<Optional<HandOffResult>> released = release(range);
-    var unused = released.thenRun(() -> scheduleReclaim(rangeId, epoch));
+    var _ = released.thenRun(() -> scheduleReclaim(rangeId, epoch));
     return released;
   }
 
   private void scheduleReclaim(int rangeId, long epoch) {
-    var unused =
+    var _ =
         scheduler.schedule(
             () -> reclaim(rangeId, epoch), CLAIM_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }

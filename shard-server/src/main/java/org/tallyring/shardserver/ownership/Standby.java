@@ -194,12 +194,12 @@ final class Standby {
   private boolean dropIf(Predicate<State> obsolete) {
     boolean dropped = false;
     if (ready != null && obsolete.test(ready)) {
-      var unused = ready.range.term().release();
+      var _ = ready.range.term().release();
       ready = null;
       dropped = true;
     }
     if (loading != null && obsolete.test(loading)) {
-      var unused = loading.range.term().release();
+      var _ = loading.range.term().release();
       loading = null;
       dropped = true;
     }

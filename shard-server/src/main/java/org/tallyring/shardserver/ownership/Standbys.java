@@ -172,7 +172,7 @@ final class Standbys {
       if (seconds == 0) {
         startPlacement();
       } else {
-        var unused = scheduler.schedule(this::startPlacement, seconds, TimeUnit.SECONDS);
+        var _ = scheduler.schedule(this::startPlacement, seconds, TimeUnit.SECONDS);
       }
       return;
     }
@@ -234,7 +234,7 @@ final class Standbys {
   }
 
   private void resumeLater(Throwable unexpected) {
-    var unused = scheduler.schedule(this::resume, MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = scheduler.schedule(this::resume, MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private synchronized void resume() {
@@ -359,7 +359,7 @@ final class Standbys {
     busy = true;
     Set<Long> files = standby.files();
     long startedAtMillis = workMillis.getAsLong();
-    var unused =
+    var _ =
         environment
             .orTimeout(
                 CompletableFuture.completedFuture(read).thenCompose(Supplier::get), READ_TIMEOUT)

@@ -79,8 +79,7 @@ public final class UsageSampler {
    */
   private void sample(Iterator<RangeHandle> left) {
     if (left.hasNext()) {
-      var unused =
-          left.next().account().whenCompleteAsync((done, failure) -> sample(left), scheduler);
+      var _ = left.next().account().whenCompleteAsync((done, failure) -> sample(left), scheduler);
     } else {
       start();
     }

@@ -34,7 +34,7 @@ public final class Calls {
 
   /** Completes a unary call with the future's result or failure. */
   public static <T> void respond(StreamObserver<T> call, CompletableFuture<T> result) {
-    var unused =
+    var _ =
         result
             .thenAccept(response -> {
               call.onNext(response);

@@ -92,7 +92,7 @@ public final class ShardFanOut {
     this.peers = peers;
     schedule =
         (task, delay) -> {
-          var unused = scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
+          var _ = scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
         };
   }
 

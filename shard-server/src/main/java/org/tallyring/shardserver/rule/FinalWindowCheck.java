@@ -133,7 +133,7 @@ final class FinalWindowCheck implements RuleCheck {
               ? due.size()
               : due.size() > 1 && isSettled(due.get(0)) ? 1 : 0;
       if (rule.getTotal()) {
-        var unused = counts.totals(due.subList(0, settled));
+        var _ = counts.totals(due.subList(0, settled));
       }
       for (Interval window : due.subList(0, settled)) {
         evaluate(window, /* settled= */ true);

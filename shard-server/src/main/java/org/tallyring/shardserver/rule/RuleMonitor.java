@@ -148,7 +148,7 @@ public final class RuleMonitor implements AutoCloseable {
   private void sample() {
     sampling.set(false);
     if (!watched.isEmpty() && !thread.isShutdown() && sampling.compareAndSet(false, true)) {
-      var unused = timer.schedule(this::sample, 1, TimeUnit.SECONDS);
+      var _ = timer.schedule(this::sample, 1, TimeUnit.SECONDS);
     }
     uptime.sample(watch.view(), clock.millis());
   }
@@ -167,7 +167,7 @@ public final class RuleMonitor implements AutoCloseable {
   private void schedule(long pauseMillis) {
     if (!scheduled && !thread.isShutdown() && !(watched.isEmpty() && checks.isEmpty())) {
       scheduled = true;
-      var unused = thread.schedule(this::round, pauseMillis, TimeUnit.MILLISECONDS);
+      var _ = thread.schedule(this::round, pauseMillis, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -65,7 +65,7 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
 
   @Override
   public void probe(Member peer) {
-    var unused = tellTime(channels, peer.getAddress());
+    var _ = tellTime(channels, peer.getAddress());
   }
 
   private static CompletableFuture<TellTimeResponse> tellTime(PeerChannels over, String address) {

@@ -72,7 +72,7 @@ final class ReplicaMonitor implements AutoCloseable {
    * @param changed called after the result has changed
    */
   void start(Runnable changed) {
-    var unused =
+    var _ =
         threads.scheduleWithFixedDelay(
             () -> checkAndReport(changed), CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
   }

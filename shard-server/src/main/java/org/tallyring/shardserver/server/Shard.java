@@ -226,7 +226,7 @@ public final class Shard implements AutoCloseable {
 
   /** Runs a task periodically. */
   void repeat(Runnable task, Duration interval) {
-    var unused =
+    var _ =
         scheduler.scheduleWithFixedDelay(
             task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
   }
@@ -239,7 +239,7 @@ public final class Shard implements AutoCloseable {
     ClusterView view = view();
     if (ranges.openFailure().isPresent()) {
       // A shard that cannot open its ranges writes nothing, so only probes show that it is cut off.
-      var unused = journals.reachesBookies();
+      var _ = journals.reachesBookies();
     }
     if (outages.checkNamespaces(view, context.environment().memory())) {
       registration.follow(view);

@@ -48,7 +48,7 @@ final class ShardDrain {
             } else if (!view.draining().contains(shardId)) {
               // An operator can cancel the drain, but not the shutdown. After a failure, the
               // next view retries.
-              var unused = drains.add(shardId);
+              var _ = drains.add(shardId);
             }
           });
       if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {

@@ -293,7 +293,7 @@ public final class NamedSnapshots {
   private void deleteLedgers(NamedSnapshot snapshot) {
     Stream.concat(snapshot.getPendingLedgerIdsList().stream(), ledgersOf(snapshot.getPartsList()))
         .forEach(ledgerId -> {
-          var unused =
+          var _ =
               archive
                   .delete(ledgerId)
                   .whenComplete((done, failure) -> logCleanupFailure(snapshot.getName(), failure));

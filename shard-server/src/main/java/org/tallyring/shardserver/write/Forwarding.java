@@ -36,7 +36,7 @@ public final class Forwarding {
   /** Started lazily, because most shards never forward anything. */
   private void startTimeoutChecks() {
     if (!timeoutChecksStarted.get() && timeoutChecksStarted.compareAndSet(false, true)) {
-      var unused =
+      var _ =
           scheduler.scheduleWithFixedDelay(
               () -> streams.values().forEach(ForwardingStream::checkTimeouts),
               TIMEOUT_CHECK_SECONDS,

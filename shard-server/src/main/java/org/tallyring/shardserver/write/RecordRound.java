@@ -182,8 +182,7 @@ final class RecordRound {
         && retryDeadline.timeRemaining(TimeUnit.MILLISECONDS) > delayMillis) {
       CompletableFuture<Void> delay = new CompletableFuture<>();
       // Completing a future cannot throw.
-      var unused =
-          scheduler.schedule(() -> delay.complete(null), delayMillis, TimeUnit.MILLISECONDS);
+      var _ = scheduler.schedule(() -> delay.complete(null), delayMillis, TimeUnit.MILLISECONDS);
       return delay.thenCompose(elapsed -> attempt(part, batch, wasInDoubt || inDoubt));
     }
     return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));

@@ -80,14 +80,14 @@ final class MetricOptionsTest {
   }
 
   private void snapshot() {
-    var unused =
+    var _ =
         Iterators.getLast(
             admin.createSnapshot(
                 CreateSnapshotRequest.newBuilder().setName("saved").setNamespace("shop").build()));
   }
 
   private void restore(String namespace) {
-    var unused =
+    var _ =
         Iterators.getLast(
             admin.restoreSnapshot(
                 RestoreSnapshotRequest.newBuilder()

@@ -52,7 +52,7 @@ final class QuotaReadsTest {
     }
     CompletableFuture<Boolean> release = new CompletableFuture<>();
     CompletableFuture<Boolean> held = new CompletableFuture<>();
-    var unused = cluster.range(SECOND, 2).read(engine -> held.complete(true) && release.join());
+    var _ = cluster.range(SECOND, 2).read(engine -> held.complete(true) && release.join());
     held.join();
 
     // An aggregator in the same process calls it this way, without a context that gRPC cancels.

@@ -39,7 +39,7 @@ final class ReceivedBytesTest {
     try {
       HealthCheckRequest request = HealthCheckRequest.newBuilder().setService("measured").build();
       for (int i = 0; i < 100; i++) {
-        var unused = HealthGrpc.newBlockingStub(channel).check(request);
+        var _ = HealthGrpc.newBlockingStub(channel).check(request);
       }
       assertThat(received.sum()).isEqualTo(100L * request.getSerializedSize());
     } finally {

@@ -175,7 +175,7 @@ final class ScanViewsTest {
 
     var blockedWriter = cluster.range(ShardCluster.FIRST, 1).read(engine -> timeIsUp.join());
     var waiting = scan.start(top().setRanges(0, 1).build(), deadline, () -> false);
-    var unused = timeIsUp.completeOnTimeout(true, 8_100, TimeUnit.MILLISECONDS);
+    var _ = timeIsUp.completeOnTimeout(true, 8_100, TimeUnit.MILLISECONDS);
 
     assertThat(blockedWriter.join()).isTrue();
     assertThat(Stream.of(waiting, computing))

@@ -53,7 +53,7 @@ final class LoggingSchedulerTest {
           }
         };
 
-    var unused =
+    var _ =
         fixedRate
             ? scheduler.scheduleAtFixedRate(task, 0, 1, NANOSECONDS)
             : scheduler.scheduleWithFixedDelay(task, 0, 1, NANOSECONDS);

@@ -81,7 +81,7 @@ final class FinalRejectionsTest {
     RangeHandle range = harness.open();
     assertThat(send(range, 1, Batches.ofRequest(RETRY.toBuilder(), 5).build()))
         .containsExactly("1:BELOW_MINIMUM");
-    var unused =
+    var _ =
         range.append(
             JournalEntry.newBuilder()
                 .setNamespaceDeleted(

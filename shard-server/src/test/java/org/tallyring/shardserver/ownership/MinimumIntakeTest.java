@@ -155,7 +155,7 @@ class MinimumIntakeTest {
   void waitsForAnEntryThatMayRemoveTheStock() {
     NamespaceDefinition restored =
         shop.toBuilder().setUid(8).setReplacesUid(7).setRevision(2).build();
-    var unused =
+    var _ =
         intake.append(
             JournalEntry.newBuilder()
                 .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(restored))

@@ -214,8 +214,7 @@ final class StandbysTest {
             .setNamespaceUid(RangeHarness.UID)
             .addKeys(ByteString.copyFromUtf8("key-" + key))
             .setAcceptedAtMillis(harness.now);
-    var unused =
-        owner.append(JournalEntry.newBuilder().setKeysDeleted(keys).build(), engine -> true);
+    var _ = owner.append(JournalEntry.newBuilder().setKeysDeleted(keys).build(), engine -> true);
     harness.settle();
   }
 
@@ -393,7 +392,7 @@ final class StandbysTest {
   }
 
   private void reopen(long snapshotBytes, long headBytes) {
-    var unused = owner.term().release();
+    var _ = owner.term().release();
     harness.settle();
     harness.settings = new RangeSettings(snapshotBytes, Long.MAX_VALUE, Long.MAX_VALUE, headBytes);
     owner = harness.open();
@@ -478,7 +477,7 @@ final class StandbysTest {
     long epoch = record().getEpoch();
 
     RangeHandle standby = standbys.take(RANGE, record()).orElseThrow();
-    var unused = standby.term().take(Optional.empty());
+    var _ = standby.term().take(Optional.empty());
     settle();
     assertThat(record().getEpoch()).isEqualTo(epoch);
 
@@ -496,7 +495,7 @@ final class StandbysTest {
     pass(Standby.MIN_POLL_MILLIS);
 
     RangeHandle standby = standbys.take(RANGE, record()).orElseThrow();
-    var unused = standby.term().take(Optional.empty());
+    var _ = standby.term().take(Optional.empty());
 
     await()
         .pollInSameThread()

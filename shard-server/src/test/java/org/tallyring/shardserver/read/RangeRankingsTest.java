@@ -34,7 +34,7 @@ final class RangeRankingsTest {
   /** Blocks a range's loop until the latch is released. */
   private static CountDownLatch holdLoop(RangeHandle range) {
     CountDownLatch held = new CountDownLatch(1);
-    var unused =
+    var _ =
         range.read(engine -> {
           Uninterruptibles.awaitUninterruptibly(held);
           return true;

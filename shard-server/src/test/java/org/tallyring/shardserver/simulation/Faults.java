@@ -166,7 +166,7 @@ final class Faults {
 
   private void terminate(SimulatedShard target, Runnable then) {
     active++;
-    var unused =
+    var _ =
         target
             .terminate()
             .thenRun(() -> {

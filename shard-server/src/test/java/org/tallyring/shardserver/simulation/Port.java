@@ -63,7 +63,7 @@ final class Port {
       }
       inFlight.add(this);
       thread.execute(() -> {
-        var unused = handler.get().whenComplete(this::respond);
+        var _ = handler.get().whenComplete(this::respond);
       });
     }
 

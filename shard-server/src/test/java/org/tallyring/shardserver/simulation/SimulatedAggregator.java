@@ -116,7 +116,7 @@ final class SimulatedAggregator implements Cluster, EventLoop {
 
   @Override
   public void schedule(Runnable task, Duration delay) {
-    var unused = thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   @Override

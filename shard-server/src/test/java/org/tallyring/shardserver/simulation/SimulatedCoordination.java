@@ -203,7 +203,7 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   public void update(Member member) {
     if (lastUpdate != null && !member.equals(lastUpdate)) {
       lastUpdate = member;
-      var unused =
+      var _ =
           request(
               WRITES,
               () -> {

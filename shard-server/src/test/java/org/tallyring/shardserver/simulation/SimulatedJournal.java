@@ -45,7 +45,7 @@ final class SimulatedJournal implements RangeJournal {
     StoredBytes bytes = new StoredBytes(StoredBytes.of(entry));
     CompletableFuture<Position> acknowledged = new CompletableFuture<>();
     inFlight.add(acknowledged);
-    var unused =
+    var _ =
         bookies
             .call(() -> stored.append(bytes))
             .whenComplete((position, failure) -> {

@@ -48,7 +48,7 @@ final class SimulatedJournals implements RangeJournals {
 
   /** Delays a read or a fence until the bookies respond. */
   private void whenReachable(Runnable task) {
-    var unused =
+    var _ =
         roundTrip()
             .whenComplete((done, failure) -> {
               if (failure == null) {

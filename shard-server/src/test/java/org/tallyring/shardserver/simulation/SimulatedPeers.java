@@ -73,7 +73,7 @@ final class SimulatedPeers implements Peers, HandOffRequests {
 
   @Override
   public void probe(Member peer) {
-    var unused = call(CALLS, peer.getId(), shard -> completedFuture(true));
+    var _ = call(CALLS, peer.getId(), shard -> completedFuture(true));
   }
 
   @Override

@@ -78,7 +78,7 @@ final class SimulatedShard {
   /** Drains and stops the shard, as SIGTERM does. Completes when the process has exited. */
   CompletableFuture<Void> terminate() {
     stopping = true;
-    var unused =
+    var _ =
         completedFuture(true)
             .thenComposeAsync(signal -> atMost(DRAIN_TIMEOUT, drain()), main)
             .thenComposeAsync(drained -> atMost(RELEASE_TIMEOUT, shard.release()), main)

@@ -139,7 +139,7 @@ final class SimulatedThread extends AbstractExecutorService implements Scheduled
       if (periodNanos == 0) {
         super.run();
       } else if (runAndReset()) {
-        var unused = start(periodNanos);
+        var _ = start(periodNanos);
       }
     }
 

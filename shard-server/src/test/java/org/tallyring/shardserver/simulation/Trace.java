@@ -72,7 +72,7 @@ final class Trace {
 
   /** Reports the failure of a future as a violation. */
   void observe(CompletableFuture<?> future) {
-    var unused =
+    var _ =
         future.whenComplete((result, failure) -> {
           if (failure != null) {
             violation("unexpected " + failure, failure);

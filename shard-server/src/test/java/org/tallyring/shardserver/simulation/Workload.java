@@ -114,7 +114,7 @@ final class Workload {
         () -> {
           int rangeId = timeline.oneOf(ranges).id;
           for (SimulatedShard holder : cluster.holders(rangeId)) {
-            var unused =
+            var _ =
                 holder.call(
                     thread,
                     shard ->

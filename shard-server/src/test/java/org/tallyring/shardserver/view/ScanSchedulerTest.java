@@ -34,7 +34,7 @@ final class ScanSchedulerTest {
 
   private void freeze(int ranges) {
     for (int i = 0; i < ranges; i++) {
-      var unused =
+      var _ =
           scheduler.freezing(
               BUSY.getUid(),
               () -> {

@@ -126,7 +126,7 @@ final class ForwardingStreamTest {
           }
         };
     for (int millis : List.of(700, -5, 60_000)) {
-      var unused =
+      var _ =
           forwarding.send(
               ByteString.EMPTY, batch, Deadline.after(millis, TimeUnit.MILLISECONDS, frozen));
     }

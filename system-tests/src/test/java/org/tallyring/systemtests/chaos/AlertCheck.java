@@ -75,7 +75,7 @@ final class AlertCheck implements AutoCloseable {
     receiver.expectSecret(cluster.api().retrying(admin -> admin.setWebhook(webhook)).getSecret());
     client = Workload.client(Target.of(cluster), NAMESPACE, Duration.ofMinutes(5));
     AtomicLong next = new AtomicLong();
-    var unused =
+    var _ =
         ticks.scheduleAtFixedRate(
             () -> cross("key-" + next.incrementAndGet()),
             PERIOD_MILLIS,
@@ -84,7 +84,7 @@ final class AlertCheck implements AutoCloseable {
   }
 
   private void cross(String key) {
-    var unused = client.recordAsync(Increment.of(METRIC, key)).thenRun(() -> crossed.add(key));
+    var _ = client.recordAsync(Increment.of(METRIC, key)).thenRun(() -> crossed.add(key));
   }
 
   /** The number of acknowledged crossings. */
@@ -127,7 +127,7 @@ final class AlertCheck implements AutoCloseable {
   public void close() {
     ticks.shutdownNow();
     // After a failed run, its increments may never be acknowledged.
-    var unused = CompletableFuture.runAsync(client::close);
+    var _ = CompletableFuture.runAsync(client::close);
     receiver.close();
   }
 }

@@ -110,7 +110,7 @@ public final class DecidingWrites implements AutoCloseable {
   private void send() {
     if (!suspended && rounds.tryAcquire()) {
       sendRound();
-      var unused = outcomes.thenRun(rounds::release);
+      var _ = outcomes.thenRun(rounds::release);
     }
   }
 
@@ -245,6 +245,6 @@ public final class DecidingWrites implements AutoCloseable {
   public void close() {
     thread.shutdownNow();
     // After an aborted run, some writes never complete.
-    var unused = CompletableFuture.runAsync(client::close).thenRun(searches::close);
+    var _ = CompletableFuture.runAsync(client::close).thenRun(searches::close);
   }
 }

@@ -69,7 +69,7 @@ final class NodeProbe {
     repeat(this::write, writtenAt);
     repeat(this::rank, rankedAt);
     repeat(() -> node.get("/healthz").status() == 200, healthyAt);
-    var unused = threads.scheduleAtFixedRate(this::sample, 0, 100, MILLISECONDS);
+    var _ = threads.scheduleAtFixedRate(this::sample, 0, 100, MILLISECONDS);
   }
 
   private static long now() {
@@ -87,7 +87,7 @@ final class NodeProbe {
             // The gap grows.
           }
         };
-    var unused = threads.scheduleWithFixedDelay(attempt, 0, PAUSE_MILLIS, MILLISECONDS);
+    var _ = threads.scheduleWithFixedDelay(attempt, 0, PAUSE_MILLIS, MILLISECONDS);
   }
 
   private boolean write() {

@@ -33,7 +33,7 @@ final class OutageCheck implements AutoCloseable {
     // A frozen aggregator blocks its thread.
     polls = Executors.newScheduledThreadPool(aggregators.size());
     for (ClusterApi aggregator : aggregators) {
-      var unused =
+      var _ =
           polls.scheduleWithFixedDelay(
               () -> {
                 if (reportsOutage(aggregator)) {

@@ -110,7 +110,7 @@ final class RateLimiterRecipesIT {
           cluster,
           () -> {
             failOpen("buffered");
-            var unused = callAll("in-flight", 2);
+            var _ = callAll("in-flight", 2);
             apps.forEach(app -> app.process.sendSigterm());
             // A service that exited now would lose its buffer.
             await()

@@ -42,7 +42,7 @@ final class SteadyWriter implements AutoCloseable {
         terminal.start(
             tally + " replay --deadline 30m --format jsonl --encoding UTF-8 --key key -");
     send();
-    var unused = ticks.scheduleWithFixedDelay(this::send, 100, 100, TimeUnit.MILLISECONDS);
+    var _ = ticks.scheduleWithFixedDelay(this::send, 100, 100, TimeUnit.MILLISECONDS);
     awaitProgress();
   }
 

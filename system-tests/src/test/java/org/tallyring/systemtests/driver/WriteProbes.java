@@ -44,8 +44,7 @@ public final class WriteProbes implements AutoCloseable {
   public WriteProbes(List<String> servers, String namespace, Topology topology, String owner) {
     client = TallyringClient.builder().servers(servers).namespace(namespace).build();
     keys = keysOf(namespace, topology, owner);
-    var unused =
-        ticks.scheduleWithFixedDelay(this::write, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = ticks.scheduleWithFixedDelay(this::write, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static List<String> keysOf(String namespace, Topology topology, String owner) {

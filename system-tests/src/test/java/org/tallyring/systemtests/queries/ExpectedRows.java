@@ -158,7 +158,7 @@ final class ExpectedRows {
     Optional<List<Ranked>> then =
         earlier.flatMap(groups -> before.map(group -> earlierKeys(groups, group)));
     List<Map<String, Object>> items =
-        keys.stream().map(key -> item(key, then.filter(unused -> !query.isRank()))).toList();
+        keys.stream().map(key -> item(key, then.filter(_ -> !query.isRank()))).toList();
     if (!query.isRank()) {
       fields.put(
           "items",

@@ -97,9 +97,9 @@ final class Groups {
               row.get(2),
               row.subList(3, 6).stream().map(Long::valueOf).toList(),
               row.subList(6, 10).stream().map(Long::valueOf).toList());
-      all.computeIfAbsent(id, unused -> new ArrayList<>()).add(sums);
+      all.computeIfAbsent(id, _ -> new ArrayList<>()).add(sums);
       if (Boolean.parseBoolean(row.get(10))) {
-        passing.computeIfAbsent(id, unused -> new ArrayList<>()).add(sums);
+        passing.computeIfAbsent(id, _ -> new ArrayList<>()).add(sums);
       }
     }
   }

@@ -200,7 +200,7 @@ final class ExportIT {
     for (int hour = 0; hour < HOURS; hour++) {
       for (String key : KEYS) {
         counts
-            .computeIfAbsent(begin + hour * HOUR, unused -> new HashMap<>())
+            .computeIfAbsent(begin + hour * HOUR, _ -> new HashMap<>())
             .put(key, 1L + random.nextInt(5));
       }
     }
@@ -218,7 +218,7 @@ final class ExportIT {
     counts.forEach((hour, keys) ->
         keys.forEach((key, delta) -> {
           truth
-              .computeIfAbsent(hour, unused -> new HashMap<>())
+              .computeIfAbsent(hour, _ -> new HashMap<>())
               .merge(key, delta, (a, b) -> a + b == 0 ? null : Long.valueOf(a + b));
           request.addIncrements(
               Increment.newBuilder()

@@ -160,8 +160,11 @@ final class RepeatedImportsIT {
   }
 
   private String log(String... pages) throws IOException {
-    String line = "192.0.2.1 - - [18/Nov/2026:10:00:00 +0000] \"GET /%s HTTP/1.1\" 200 512";
-    Path file = write("joined.log", lines(0, pages.length, i -> line.formatted(pages[i])));
+    IntFunction<String> line =
+        i ->
+            "192.0.2.1 - - [18/Nov/2026:10:00:00 +0000] \"GET /%s HTTP/1.1\" 200 512"
+                .formatted(pages[i]);
+    Path file = write("joined.log", lines(0, pages.length, line));
     return "replay --source web --metric clicks " + file;
   }
 

@@ -22,7 +22,7 @@ public final class DeniedRequests implements DecoratingHttpServiceFunction {
   @Override
   public HttpResponse serve(HttpService next, ServiceRequestContext context, HttpRequest request)
       throws Exception {
-    var unused =
+    var _ =
         context
             .log()
             .whenAvailable(RequestLogProperty.RESPONSE_HEADERS)

@@ -129,6 +129,6 @@ public final class EarlyRejections extends ChannelDuplexHandler {
     if (message instanceof LastHttpContent && !informational) {
       open--;
     }
-    var unused = context.write(message, promise);
+    var _ = context.write(message, promise);
   }
 }

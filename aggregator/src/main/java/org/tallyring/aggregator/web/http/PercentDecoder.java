@@ -63,7 +63,7 @@ public final class PercentDecoder {
   public static byte @Nullable [] utf8(String text) {
     try {
       // Unlike getBytes, this rejects an unpaired surrogate, and it allocates no encoder.
-      var unused = Utf8.encodedLength(text);
+      var _ = Utf8.encodedLength(text);
       return text.getBytes(StandardCharsets.UTF_8);
     } catch (IllegalArgumentException unpairedSurrogate) {
       return null;

@@ -101,7 +101,7 @@ public final class ProtocolSetup extends ChannelInboundHandlerAdapter {
               @Override
               public void onStreamHalfClosed(Http2Stream stream) {
                 if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
-                  var unused =
+                  var _ =
                       codec.resetStream(
                           context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
                 }

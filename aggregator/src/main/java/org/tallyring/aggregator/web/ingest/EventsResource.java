@@ -293,7 +293,7 @@ public final class EventsResource {
   private CompletableFuture<RecordResponse> send(
       ServiceRequestContext context, RecordRequest request, Duration timeout) {
     CompletableFuture<RecordResponse> call = calls.record(request, timeout);
-    var unused = context.log().whenComplete().thenRun(() -> call.cancel(false));
+    var _ = context.log().whenComplete().thenRun(() -> call.cancel(false));
     return call;
   }
 

@@ -62,7 +62,7 @@ final class OrderHeaders {
       }
     }
     if (!valued.isEmpty() || !subtracted.isEmpty()) {
-      var unused =
+      var _ =
           namespaces
               .resolve(request.getNamespace(), "")
               .thenAccept(namespace -> {

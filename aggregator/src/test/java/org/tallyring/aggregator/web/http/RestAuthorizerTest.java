@@ -268,7 +268,7 @@ final class RestAuthorizerTest {
             .isEqualTo(403);
       }
     } finally {
-      var unused = undeclared.closeAsync();
+      var _ = undeclared.closeAsync();
     }
   }
 

@@ -77,7 +77,7 @@ public final class ArchiveExport {
       cluster.connect();
       while (!attempt(cluster)) {
         // A stop only shortens the delay: the next attempt is then the last.
-        boolean unused = Uninterruptibles.awaitUninterruptibly(stopped, STORE_RETRY_DELAY);
+        boolean _ = Uninterruptibles.awaitUninterruptibly(stopped, STORE_RETRY_DELAY);
       }
     }
   }

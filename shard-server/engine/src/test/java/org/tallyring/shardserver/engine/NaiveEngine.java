@@ -186,7 +186,7 @@ public final class NaiveEngine {
       long start = to.start(WindowLevel.MINUTE, window.startMillis());
       WindowKey into = new WindowKey(uid, metric.name, WindowLevel.MINUTE, start);
       if (folds && isFinest(window, metric) && isRetained(into)) {
-        Map<ByteString, Long> sum = counts.computeIfAbsent(into, unused -> new HashMap<>());
+        Map<ByteString, Long> sum = counts.computeIfAbsent(into, _ -> new HashMap<>());
         old.get(window).forEach((key, count) -> sum.merge(key, count, Long::sum));
         if (oldRevisions.containsKey(window)) {
           revisions.merge(into, oldRevisions.get(window), Long::sum);
@@ -230,7 +230,7 @@ public final class NaiveEngine {
   }
 
   private void correct(long uid, String metric) {
-    lateCorrections.computeIfAbsent(uid, unused -> new TreeMap<>()).merge(metric, 1L, Long::sum);
+    lateCorrections.computeIfAbsent(uid, _ -> new TreeMap<>()).merge(metric, 1L, Long::sum);
   }
 
   private void count(AcceptedBatch accepted, Row row, Set<WindowKey> late) {
@@ -261,7 +261,7 @@ public final class NaiveEngine {
         continue;
       }
       counts
-          .computeIfAbsent(window, unused -> new HashMap<>())
+          .computeIfAbsent(window, _ -> new HashMap<>())
           .merge(row.key, row.delta * row.repeats, Long::sum);
       if (isFinal) {
         late.add(window);
@@ -271,7 +271,7 @@ public final class NaiveEngine {
       beyondRetention.merge(metric, row.repeats, Long::sum);
     }
     if (sliding) {
-      logs.computeIfAbsent(metric, unused -> new ArrayList<>())
+      logs.computeIfAbsent(metric, _ -> new ArrayList<>())
           .add(new Hit(row.key, row.time, row.delta * row.repeats));
       latestHits.merge(metric, row.time, Math::max);
       // A late hit corrects its metric, but revises no window.
@@ -280,7 +280,7 @@ public final class NaiveEngine {
       }
     }
     hits.merge(metric, row.repeats, Long::sum);
-    keys.computeIfAbsent(uid, unused -> new HashSet<>()).add(row.key);
+    keys.computeIfAbsent(uid, _ -> new HashSet<>()).add(row.key);
     increments += row.repeats;
   }
 
@@ -390,8 +390,7 @@ public final class NaiveEngine {
           }
         }
         fitting.forEach((window, sum) ->
-            sums.computeIfAbsent(
-                    window, unused -> new HashMap<>(counts.getOrDefault(window, Map.of())))
+            sums.computeIfAbsent(window, _ -> new HashMap<>(counts.getOrDefault(window, Map.of())))
                 .put(row.key, sum));
       } catch (ArithmeticException overflow) {
         rejected.add(row.number);
@@ -443,7 +442,7 @@ public final class NaiveEngine {
 
   private void raise(long uid, WindowLevel level, long horizon) {
     horizons
-        .computeIfAbsent(uid, unused -> new EnumMap<>(WindowLevel.class))
+        .computeIfAbsent(uid, _ -> new EnumMap<>(WindowLevel.class))
         .merge(level, horizon, Math::max);
   }
 

@@ -109,7 +109,7 @@ final class ProtoNodes implements AutoCloseable {
             done.accept(event);
           } else {
             // Curator's retries can put the read ahead of the sync.
-            var unused = synced.thenRun(() -> send(future, failure, read, done));
+            var _ = synced.thenRun(() -> send(future, failure, read, done));
           }
         });
   }

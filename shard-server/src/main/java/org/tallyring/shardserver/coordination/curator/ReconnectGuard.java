@@ -104,7 +104,7 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
   private void schedule(
       CuratorFramework client, ClusterFingerprint expected, long checked, long delayMillis) {
     try {
-      var unused =
+      var _ =
           thread.schedule(
               () -> check(client, expected, checked), delayMillis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {

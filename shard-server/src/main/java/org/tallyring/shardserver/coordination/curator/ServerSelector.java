@@ -185,7 +185,7 @@ public final class ServerSelector implements HostProvider {
     log.info("The ZooKeeper server {} does not respond; selecting another.", server);
     session.getTestable().closeSocket();
     // The client notices the closed socket only when it sends.
-    var unused = heartbeat(session);
+    var _ = heartbeat(session);
   }
 
   private static CountDownLatch heartbeat(ZooKeeper session) {

@@ -124,7 +124,7 @@ final class TreeAccess implements ACLProvider {
     try {
       client
           .getACL()
-          .inBackground((unused, event) -> {
+          .inBackground((_, event) -> {
             if (succeeded(event) && !restrictedAcl.equals(event.getACLList())) {
               client
                   .setACL()
@@ -136,7 +136,7 @@ final class TreeAccess implements ACLProvider {
           .forPath(path);
       client
           .getChildren()
-          .inBackground((unused, event) -> {
+          .inBackground((_, event) -> {
             if (succeeded(event)) {
               event.getChildren().forEach(child -> unvisited.add(path + "/" + child));
             }

@@ -143,7 +143,7 @@ final class PrefetchQueue {
 
   private void read(Write write) {
     write.reading = true;
-    var unused =
+    var _ =
         CompletableFuture.runAsync(write.prefetch::run, reader)
             .whenComplete((done, failure) ->
                 loop.execute(() -> {

@@ -66,8 +66,7 @@ final class RangeClock {
         || now < time.confirmedMillis() - ShardClock.TOLERATED_MILLIS) {
       return false;
     }
-    var unused =
-        returnTo(TimeReturned.newBuilder().setMillis(Math.max(now, time.confirmedMillis())));
+    var _ = returnTo(TimeReturned.newBuilder().setMillis(Math.max(now, time.confirmedMillis())));
     return true;
   }
 

@@ -161,7 +161,7 @@ public final class RangeIntake implements WritePipeline {
 
   /** Journals the deletion of a namespace, which a restore may have {@code replaced}. */
   public void deleteNamespace(long namespaceUid, boolean replaced) {
-    var unused =
+    var _ =
         enqueueUnstamped(
             JournalEntry.newBuilder()
                 .setNamespaceDeleted(
@@ -179,7 +179,7 @@ public final class RangeIntake implements WritePipeline {
     }
     for (NamespaceDefinition namespace : namespaces) {
       if (admission.lacks(namespace)) {
-        var unused =
+        var _ =
             append(
                     JournalEntry.newBuilder()
                         .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
@@ -269,7 +269,7 @@ public final class RangeIntake implements WritePipeline {
       lastClockEntryMillis = now.millis();
       JournalEntry time = engine.clockEntry(now.millis(), now.unconfirmedMillis());
       if (time != null) {
-        var unused = appendUnstamped(time);
+        var _ = appendUnstamped(time);
       }
     }
   }
@@ -288,21 +288,22 @@ public final class RangeIntake implements WritePipeline {
   private void acknowledge(List<PendingWrite> group) {
     int index = 0;
     for (PendingWrite pending : group) {
-      if (pending instanceof PendingWrite.Batch batch) {
-        batch.admitted().onApplied().run();
-        batch
-            .admitted()
-            .submission()
-            .respond(BatchResponses.applied(engine.duplicateRows(index), engine.results(index)));
-        index++;
-      } else if (pending instanceof PendingWrite.Duplicate duplicate) {
-        Submission retry = duplicate.submission();
-        retry.respond(
-            BatchResponses.duplicate(
-                engine.dryRun().results(retry.sessionId(), retry.batch().sequence())));
-      } else if (pending instanceof PendingWrite.Control control) {
-        reportKeys();
-        control.applied().complete(null);
+      switch (pending) {
+        case PendingWrite.Batch(Verdict.Admit admitted) -> {
+          admitted.onApplied().run();
+          admitted
+              .submission()
+              .respond(BatchResponses.applied(engine.duplicateRows(index), engine.results(index)));
+          index++;
+        }
+        case PendingWrite.Duplicate(Submission retry) ->
+            retry.respond(
+                BatchResponses.duplicate(
+                    engine.dryRun().results(retry.sessionId(), retry.batch().sequence())));
+        case PendingWrite.Control control -> {
+          reportKeys();
+          control.applied().complete(null);
+        }
       }
     }
   }
@@ -316,16 +317,17 @@ public final class RangeIntake implements WritePipeline {
 
   private void abandon(PendingWrite pending, boolean appended) {
     String message = "range " + rangeId + ": ownership was lost with the batch in flight";
-    if (pending instanceof PendingWrite.Batch batch) {
-      batch
-          .admitted()
-          .submission()
-          .respond(appended ? BatchResponses.inDoubt(message) : BatchResponses.recovering(rangeId));
-    } else if (pending instanceof PendingWrite.Duplicate duplicate) {
+    switch (pending) {
+      case PendingWrite.Batch(Verdict.Admit admitted) ->
+          admitted
+              .submission()
+              .respond(
+                  appended ? BatchResponses.inDoubt(message) : BatchResponses.recovering(rangeId));
       // Its original may have been appended.
-      duplicate.submission().respond(BatchResponses.inDoubt(message));
-    } else if (pending instanceof PendingWrite.Control control) {
-      control.applied().completeExceptionally(new JournalLostException(message));
+      case PendingWrite.Duplicate(Submission retry) ->
+          retry.respond(BatchResponses.inDoubt(message));
+      case PendingWrite.Control control ->
+          control.applied().completeExceptionally(new JournalLostException(message));
     }
   }
 
@@ -357,19 +359,23 @@ public final class RangeIntake implements WritePipeline {
         submission.respond(BatchResponses.senderLeft());
         return Attempt.DONE;
       }
-      Verdict verdict = admission.submit(submission, prefetch);
-      if (verdict instanceof Verdict.Admit admit) {
-        groupAppend.add(new PendingWrite.Batch(admit));
-        return Attempt.DONE;
-      } else if (verdict instanceof Verdict.AwaitIdle) {
-        return Attempt.NEEDS_IDLE;
-      } else if (verdict instanceof Verdict.AwaitPrefetch) {
-        return Attempt.NEEDS_READS;
-      } else if (verdict instanceof Verdict.AwaitOriginal duplicate) {
-        groupAppend.add(new PendingWrite.Duplicate(duplicate.submission()));
-      }
-      prefetch.release();
-      return Attempt.DONE;
+      return switch (admission.submit(submission, prefetch)) {
+        case Verdict.Admit admit -> {
+          groupAppend.add(new PendingWrite.Batch(admit));
+          yield Attempt.DONE;
+        }
+        case Verdict.AwaitIdle _ -> Attempt.NEEDS_IDLE;
+        case Verdict.AwaitPrefetch _ -> Attempt.NEEDS_READS;
+        case Verdict.AwaitOriginal(Submission retry) -> {
+          groupAppend.add(new PendingWrite.Duplicate(retry));
+          prefetch.release();
+          yield Attempt.DONE;
+        }
+        case Verdict.Handled _ -> {
+          prefetch.release();
+          yield Attempt.DONE;
+        }
+      };
     }
 
     @Override
@@ -402,7 +408,7 @@ public final class RangeIntake implements WritePipeline {
       if (!prepare()) {
         return Attempt.NEEDS_READS;
       }
-      var unused =
+      var _ =
           enqueueUnstamped(control)
               .whenComplete((done, failure) -> {
                 prefetch.release();

@@ -99,7 +99,7 @@ public final class ReadLease {
     Proof last = shard.succeeded();
     if (last != null && shard.nanosSince(last.sentAt()) < DURATION.toNanos()) {
       // This completes at once, unless the range's record has changed.
-      var unused = check(last);
+      var _ = check(last);
     }
     // The proof is less than half a lease old, so the success of its renewal covers this call.
     CompletableFuture<Boolean> latest = renew(shard.recentProof());
@@ -129,7 +129,7 @@ public final class ReadLease {
       renewedBy = proof;
       renewal = result;
     }
-    var unused = check(proof).thenAccept(result::complete);
+    var _ = check(proof).thenAccept(result::complete);
     if (!result.isDone()) {
       shard.schedule(() -> hedge(result), HEDGE_DELAY);
     }
@@ -140,7 +140,7 @@ public final class ReadLease {
   private void hedge(CompletableFuture<Boolean> result) {
     if (!result.isDone()) {
       shard.schedule(() -> result.complete(false), TIMEOUT);
-      var unused = emptyAppend.get().thenRun(() -> result.complete(true));
+      var _ = emptyAppend.get().thenRun(() -> result.complete(true));
     }
   }
 }

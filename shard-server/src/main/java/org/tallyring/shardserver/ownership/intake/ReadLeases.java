@@ -67,7 +67,7 @@ public final class ReadLeases {
         environment::nanos,
         environment.clock().wall(),
         (task, delay) -> {
-          var unused = scheduler.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+          var _ = scheduler.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
         },
         coordination::currentEpochs,
         endedEpochs);
@@ -106,7 +106,7 @@ public final class ReadLeases {
     if (sent == null || nanosSince(sent.sentAt) >= ReadLease.RENEWAL_NANOS) {
       Proof proof = new Proof(now(), epochs.get());
       sent = proof;
-      var unused = proof.epochs.thenRun(() -> succeeded = proof);
+      var _ = proof.epochs.thenRun(() -> succeeded = proof);
     }
     return sent;
   }

@@ -54,7 +54,7 @@ public final class ChangeNotifier {
         unpublished && timeout.compareTo(PUBLISHED_AFTER) > 0 ? PUBLISHED_AFTER : timeout;
     Future<?> pending =
         timer.schedule(() -> next.complete(unpublished), longest.toNanos(), TimeUnit.NANOSECONDS);
-    var unused =
+    var _ =
         next.thenRun(() -> {
           waiting.remove(next);
           pending.cancel(false);

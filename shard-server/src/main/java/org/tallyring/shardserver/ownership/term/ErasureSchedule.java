@@ -132,7 +132,7 @@ public final class ErasureSchedule {
     if (snapshotsLeft > 0 && !needsSnapshot(range)) {
       range.journal().rollAfter(covered);
       // A snapshot is taken at an applied entry, and a quiet range has none in its new segment.
-      var unused = range.intake().append(GroupAppend.EMPTY);
+      var _ = range.intake().append(GroupAppend.EMPTY);
     }
   }
 

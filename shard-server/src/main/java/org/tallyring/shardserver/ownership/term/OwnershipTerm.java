@@ -387,7 +387,7 @@ public final class OwnershipTerm {
       if (open != null && open.journal().health().state() == JournalHealth.State.LOST) {
         // Background work can lose the journal of an idle range. Backups and verifications
         // would then fail until an append ends the term.
-        var unused = open.intake().appendEmpty();
+        var _ = open.intake().appendEmpty();
       } else if (open != null) {
         // Journal time too, because the clock may be behind.
         open.journal()
@@ -406,7 +406,7 @@ public final class OwnershipTerm {
             && (memory.isUnderPressure()
                 || open.engine().stats().size().bytes() >= memory.headBytes())) {
           // Only an entry switches to the newer format, which can flush more.
-          var unused = open.intake().appendEmpty();
+          var _ = open.intake().appendEmpty();
         }
         snapshots.maintain(open);
       }

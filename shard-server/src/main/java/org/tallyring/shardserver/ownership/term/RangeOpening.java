@@ -197,7 +197,7 @@ final class RangeOpening {
     return journal.thenApply(open -> {
       if (!open.historyFiles().containsAll(engine.history().files())) {
         // The next attempt starts from the newest snapshot, and recovers an unclosed journal.
-        var unused = open.close();
+        var _ = open.close();
         throw new IllegalStateException(
             "range "
                 + rangeId

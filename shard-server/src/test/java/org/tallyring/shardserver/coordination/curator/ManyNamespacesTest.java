@@ -141,7 +141,7 @@ final class ManyNamespacesTest {
                     null);
               }
             })) {
-      var unused = watch.start();
+      var _ = watch.start();
 
       assertThat(get(ahead)).isEqualTo(NodeWatch.MAX_RELOADS_IN_FLIGHT);
     }

@@ -127,14 +127,14 @@ final class ReadLeaseSimulationTest {
     }
 
     private void takeOver() {
-      var unused = new Shard().range.term().open(journals, List.of());
+      var _ = new Shard().range.term().open(journals, List.of());
     }
 
     /** The owner may have lost the range already, so its surrender may be outdated. */
     private void handOff(Shard owner) {
       Shard target = new Shard();
       target.range.term().follow(journals);
-      var unused = owner.range.term().release().thenComposeAsync(target.range.term()::take, target);
+      var _ = owner.range.term().release().thenComposeAsync(target.range.term()::take, target);
     }
 
     private void write(Shard shard) {
@@ -151,7 +151,7 @@ final class ReadLeaseSimulationTest {
       long expected = acknowledged;
       boolean needsJournal = now < zooKeeperDownUntil && now > zooKeeperDownUntil - 1_000 * MILLI;
       boolean believesItServes = shard.range.state() == RangeState.SERVING;
-      var unused =
+      var _ =
           shard
               .range
               .read(engine -> engine.stats().increments())

@@ -69,8 +69,7 @@ final class ReadLeaseTest {
 
   private RangeHandle reopen(RangeHandle lost) {
     RangeHandle next = harness.newRange();
-    var unused =
-        next.term().reopen(harness.journals, requireNonNull(lost.term().remainingQueries()));
+    var _ = next.term().reopen(harness.journals, requireNonNull(lost.term().remainingQueries()));
     harness.settle();
     return next;
   }
@@ -214,7 +213,7 @@ final class ReadLeaseTest {
   void aReleasedRangeIsUnreadableWithinItsLease(boolean readOnly) {
     RangeHandle range = readOnly ? readOnlyRange() : rangeWithOneIncrement();
 
-    var unused = range.term().release();
+    var _ = range.term().release();
 
     assertThat(harness.count(range, "desk")).isNull();
   }
@@ -282,7 +281,7 @@ final class ReadLeaseTest {
 
     RangeHandle next = harness.newRange();
     next.term().follow(harness.journals);
-    var unused = next.term().take(released.join());
+    var _ = next.term().take(released.join());
     harness.settle();
 
     assertThat(next.state()).isEqualTo(expected);

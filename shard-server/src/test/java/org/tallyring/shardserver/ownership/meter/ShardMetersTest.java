@@ -43,7 +43,7 @@ final class ShardMetersTest {
   /** One round. */
   private void look(RangeHandle range) {
     harness.meters.metrics().follow(List.of(RangeHarness.NAMESPACE), 0, harness.quotas);
-    var unused = range.account();
+    var _ = range.account();
     harness.loop.runAll();
   }
 

@@ -48,8 +48,7 @@ final class ErasureScheduleTest {
             .setNamespaceUid(UID)
             .addKeys(ByteString.copyFromUtf8(key))
             .setAcceptedAtMillis(harness.now);
-    var unused =
-        range.append(JournalEntry.newBuilder().setKeysDeleted(keys).build(), engine -> true);
+    var _ = range.append(JournalEntry.newBuilder().setKeysDeleted(keys).build(), engine -> true);
     harness.settle();
   }
 

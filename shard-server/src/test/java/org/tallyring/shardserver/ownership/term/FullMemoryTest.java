@@ -374,7 +374,7 @@ final class FullMemoryTest {
 
     assertThat(harness.count(range, "live")).isEqualTo(102);
     assertThat(harness.count(range, "idle")).isZero();
-    var unused = range.term().release();
+    var _ = range.term().release();
     harness.settle();
     assertThat(harness.count(harness.open(), "live")).isEqualTo(102);
   }
@@ -461,7 +461,7 @@ final class FullMemoryTest {
     maintainAfter(Duration.ofSeconds(1));
     JournalEntry.Builder deletion = JournalEntry.newBuilder();
     deletion.getNamespaceDeletedBuilder().setNamespaceUid(RangeHarness.UID);
-    var unused = range.append(deletion.build(), engine -> true);
+    var _ = range.append(deletion.build(), engine -> true);
     harness.settle();
     memory.hold(other, new StateSize(memory.limitBytes() + HEAP / 10, 0));
     maintainAfter(Duration.ofSeconds(20));

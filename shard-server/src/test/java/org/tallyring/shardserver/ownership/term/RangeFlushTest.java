@@ -240,7 +240,7 @@ final class RangeFlushTest {
     sendEvents(range, 1, 1);
     assertThat(send(range, event(2))).containsExactly("0:OVERLOADED");
 
-    var unused =
+    var _ =
         harness.snapshotThrottle.write(
             () -> new RangeEngine(RangeHarness.RANGE).snapshots().capture(1 << 20));
     assertThat(harness.snapshotThrottle.take()).as("a range that came later").isFalse();
@@ -259,7 +259,7 @@ final class RangeFlushTest {
     harness.settle();
     RangeHandle next = harness.open();
 
-    var unused =
+    var _ =
         harness.snapshotThrottle.write(
             () -> new RangeEngine(RangeHarness.RANGE).snapshots().capture(1 << 20));
     harness.settle();

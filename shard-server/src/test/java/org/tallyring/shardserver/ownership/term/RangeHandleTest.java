@@ -127,7 +127,7 @@ final class RangeHandleTest {
     assertThat(written).isCompletedWithValue(true);
 
     var released = harness.notifier.next(Duration.ofDays(1));
-    var unused = range.term().release();
+    var _ = range.term().release();
     harness.settle();
     assertThat(released).isCompletedWithValue(true);
   }
@@ -141,7 +141,7 @@ final class RangeHandleTest {
     record(range, 1, "x");
     assertThat(wakeUps).hasValue(1);
 
-    var unused = range.term().release();
+    var _ = range.term().release();
     harness.settle();
     assertThat(wakeUps).hasValue(2);
   }
@@ -152,7 +152,7 @@ final class RangeHandleTest {
     limited.getLimitsBuilder().setMaxKeys(2);
     RangeHandle first = harness.open();
     harness.submit(first, A, batch(1, "x"), limited.build());
-    var unused = first.term().release();
+    var _ = first.term().release();
     harness.settle();
 
     RangeHandle second = harness.open();
@@ -195,7 +195,7 @@ final class RangeHandleTest {
     for (int key = 1; key <= keys; key++) {
       record(range, key, key + "x".repeat(keyBytes));
     }
-    var unused = range.account();
+    var _ = range.account();
     CompletableFuture<RangeStatus> status = range.status();
     harness.loop.runAll();
 

@@ -54,7 +54,7 @@ final class DiskGuard implements AutoCloseable {
    */
   static DiskGuard start(DiskMeter meter, Bookie bookie, Optional<PeerReplicas> peers) {
     DiskGuard guard = new DiskGuard(meter, bookie, peers);
-    var unused =
+    var _ =
         guard.thread.scheduleWithFixedDelay(guard::check, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     return guard;
   }
@@ -74,9 +74,9 @@ final class DiskGuard implements AutoCloseable {
     boolean readOnly = disk.freeBytes() <= DiskSpace.FLOOR_BYTES || (full && havePeersRoom());
     if (readOnly && !bookie.isReadOnly()) {
       log.warn("The bookie is read-only: {}", disk.describe(full));
-      var unused = bookie.getStateManager().transitionToReadOnlyMode();
+      var _ = bookie.getStateManager().transitionToReadOnlyMode();
     } else if (!readOnly && bookie.isReadOnly()) {
-      var unused = bookie.getStateManager().transitionToWritableMode();
+      var _ = bookie.getStateManager().transitionToWritableMode();
     }
   }
 

@@ -56,7 +56,7 @@ final class DiskProbe implements AutoCloseable {
               file.force(false);
             },
             System::nanoTime);
-    var unused =
+    var _ =
         probe.thread.scheduleWithFixedDelay(
             probe::run, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
     return probe;

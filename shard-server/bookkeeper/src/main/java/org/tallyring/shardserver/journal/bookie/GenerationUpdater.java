@@ -57,7 +57,7 @@ final class GenerationUpdater implements AutoCloseable {
   static GenerationUpdater start(
       MetadataGuard guard, CheckpointSource journal, Consumer<RuntimeException> onFailure) {
     GenerationUpdater updater = new GenerationUpdater(guard, journal, onFailure);
-    var unused =
+    var _ =
         updater.thread.scheduleWithFixedDelay(
             updater::update, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
     return updater;

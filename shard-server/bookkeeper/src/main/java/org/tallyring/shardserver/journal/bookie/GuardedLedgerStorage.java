@@ -216,7 +216,7 @@ public final class GuardedLedgerStorage extends SortedLedgerStorage {
   @Override
   public byte[] readMasterKey(long ledgerId) throws IOException, BookieException {
     // Throws if the ledger does not exist.
-    var unused = super.readMasterKey(ledgerId);
+    var _ = super.readMasterKey(ledgerId);
     return MASTER_KEY;
   }
 

@@ -61,7 +61,7 @@ final class ListedLedgers {
 
   /** Sets the mark of {@link AcceptedLoss}, unless the ledger has been deleted. */
   void acceptLoss(long ledgerId) throws IOException {
-    var unused =
+    var _ =
         resultOf(
             manager
                 .readLedgerMetadata(ledgerId)

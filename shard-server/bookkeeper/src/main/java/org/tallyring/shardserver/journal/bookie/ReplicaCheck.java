@@ -130,7 +130,7 @@ final class ReplicaCheck implements AutoCloseable {
     scrubbedAt = startedAt;
     thread.setDaemon(true);
     thread.start();
-    var unused = Uninterruptibles.awaitUninterruptibly(firstAttempt, WAIT);
+    var _ = Uninterruptibles.awaitUninterruptibly(firstAttempt, WAIT);
   }
 
   /** What is wrong with the replicas, and what to do. */

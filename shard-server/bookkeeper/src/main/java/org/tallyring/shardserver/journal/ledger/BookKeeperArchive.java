@@ -103,7 +103,7 @@ final class BookKeeperArchive implements SnapshotArchive {
       checksum.verify(
           footer < 0 ? new byte[0] : readEntries(ledger, footer, footer).get(0), reference);
     } finally {
-      var unused = ledger.closeAsync();
+      var _ = ledger.closeAsync();
     }
   }
 

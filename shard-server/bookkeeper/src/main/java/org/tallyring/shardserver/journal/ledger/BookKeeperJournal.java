@@ -183,7 +183,7 @@ final class BookKeeperJournal implements RangeJournal {
    */
   void evacuate(Predicate<WriteHandle> affected) {
     if (affected.test(queue.segment().ledger())) {
-      var unused =
+      var _ =
           entries
               .flushTail()
               .thenRun(() -> {
@@ -339,12 +339,12 @@ final class BookKeeperJournal implements RangeJournal {
 
   @Override
   public void rewind(long millis) {
-    var unused = record.change(range -> JournalLayout.begunBy(range, millis));
+    var _ = record.change(range -> JournalLayout.begunBy(range, millis));
   }
 
   /** Ignores a failure: the record still lists the ledgers, so a later call deletes them. */
   private void collectAfter(UnaryOperator<RangeRecord> change) {
-    var unused = record.change(change).thenCompose(changed -> collectGarbage());
+    var _ = record.change(change).thenCompose(changed -> collectGarbage());
   }
 
   @Override

@@ -101,7 +101,7 @@ final class BookieRemoval {
       } else if (!ledger.isClosed() && !copiesItself) {
         // Auto-recovery cannot find the end without a spare, and the new disk may be long in
         // coming.
-        var unused =
+        var _ =
             new Ledgers(client, settings.cluster())
                 .recover(ledger.getLedgerId())
                 .thenCompose(ReadHandle::closeAsync);

@@ -105,7 +105,7 @@ final class ChunkedReader {
                     entries.close();
                   }
                 });
-    var unused =
+    var _ =
         read.get()
             .exceptionally(failure -> {
               result.completeExceptionally(failure);

@@ -46,7 +46,7 @@ final class DiskMonitor implements AutoCloseable {
   }
 
   void start() {
-    var unused = thread.scheduleWithFixedDelay(this::poll, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = thread.scheduleWithFixedDelay(this::poll, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   Optional<DiskShortage> shortage() {

@@ -94,7 +94,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
           .executor(Runnable::run)
           .<Long, OpenLedger>removalListener((file, handle, cause) -> {
             if (handle != null) {
-              var unused = handle.ledger().closeAsync();
+              var _ = handle.ledger().closeAsync();
             }
           })
           .build();

@@ -101,7 +101,7 @@ final class ReplicaCopier implements AutoCloseable {
       }
       return true;
     } finally {
-      var unused = source.closeAsync();
+      var _ = source.closeAsync();
     }
   }
 

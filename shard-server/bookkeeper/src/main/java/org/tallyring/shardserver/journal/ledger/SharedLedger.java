@@ -106,7 +106,7 @@ final class SharedLedger {
       end = acknowledged;
       checkpointBegunAt = end;
     }
-    var unused = flush.get().thenRun(() -> onCheckpoint(end));
+    var _ = flush.get().thenRun(() -> onCheckpoint(end));
   }
 
   private synchronized void onCheckpoint(long end) {

@@ -191,7 +191,7 @@ final class SharedLedgers implements AutoCloseable {
       retire(ledger);
     }
     for (SharedLedger failed : undeleted) {
-      var unused = ledgers.delete(failed.id()).thenRun(() -> undeleted.remove(failed));
+      var _ = ledgers.delete(failed.id()).thenRun(() -> undeleted.remove(failed));
     }
   }
 
@@ -214,7 +214,7 @@ final class SharedLedgers implements AutoCloseable {
   void evacuate(Predicate<WriteHandle> affected) {
     SharedLedger ledger = currentLedger();
     if (ledger != null && affected.test(ledger.handle())) {
-      var unused = ledger.confirm();
+      var _ = ledger.confirm();
     }
   }
 
@@ -322,7 +322,7 @@ final class SharedLedgers implements AutoCloseable {
       last = current;
     }
     if (last != null) {
-      var unused = last.thenAccept(this::retire);
+      var _ = last.thenAccept(this::retire);
     }
     try {
       CompletableFuture.allOf(cleanups.toArray(CompletableFuture[]::new))

@@ -260,7 +260,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
   private void schedule(AtomicBoolean scheduled, Runnable task, long delayMillis) {
     if (scheduled.compareAndSet(false, true)) {
       try {
-        var unused =
+        var _ =
             timer.schedule(
                 () -> {
                   scheduled.set(false);
@@ -355,7 +355,7 @@ public final class FailFastBookieClient extends ForwardingBookieClient {
 
   private void probeZooKeeper(Runnable onResponse) {
     if (zooKeeperProbeInFlight.compareAndSet(false, true)) {
-      var unused =
+      var _ =
           registration
               .getWritableBookies()
               .orTimeout(ZOOKEEPER_PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -76,7 +76,7 @@ final class ResilientRegistrationClient implements RegistrationClient {
 
     CompletableFuture<Void> watch(RegistrationListener listener) {
       // Register this first, so that it sees every notification that the listener does.
-      var unused = addWatch.apply(this);
+      var _ = addWatch.apply(this);
       listeners.add(listener);
       return addWatch
           .apply(listener)

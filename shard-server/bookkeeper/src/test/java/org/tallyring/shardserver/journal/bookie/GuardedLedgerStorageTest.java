@@ -79,7 +79,7 @@ final class GuardedLedgerStorageTest {
   void aRecoveryKeepsTheEntriesOfAFailingBookie() throws Exception {
     // On a full disk, BookKeeper closes the storage unflushed while the port is still open.
     storage().shutdown();
-    var unused = catchThrowable(this::recover);
+    var _ = catchThrowable(this::recover);
 
     restartFromJournal("third", "third");
     assertThat(recover()).isEqualTo(ENTRIES);

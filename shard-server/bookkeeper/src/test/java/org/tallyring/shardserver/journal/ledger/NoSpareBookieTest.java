@@ -27,7 +27,7 @@ final class NoSpareBookieTest {
         cluster.startBookie("bookie-" + i);
       }
       ReroutedBookKeeper client = BookKeeperClient.connect(cluster.settings());
-      try (BookKeeperJournals unused =
+      try (BookKeeperJournals _ =
           BookKeeperJournals.connect(
               cluster.settings(), new InMemoryRangeStore(), ShardClock.system(), client)) {
         Ledgers ledgers = new Ledgers(client, "test");

@@ -66,7 +66,7 @@ public final class ReceivedLabels {
     }
     byte[] set = Arrays.copyOfRange(from, start, start + length);
     // Parsed only to validate it.
-    var unused = LabelSet.parseFrom(set);
+    var _ = LabelSet.parseFrom(set);
     index.add(tag, sets.size());
     sets.add(set);
     bytes += length;

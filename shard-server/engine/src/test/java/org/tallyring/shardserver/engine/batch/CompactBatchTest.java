@@ -167,7 +167,7 @@ class CompactBatchTest {
       for (String name : names) {
         String value = set.getLabelsOrDefault(name, "");
         compact.addLabelSetValues(
-            value.isEmpty() ? 0 : values.computeIfAbsent(value, unused -> values.size() + 1));
+            value.isEmpty() ? 0 : values.computeIfAbsent(value, _ -> values.size() + 1));
       }
     }
     return compact

@@ -87,8 +87,8 @@ final class ScanReadsTest {
         long hour = Batches.NOON - random.nextInt(7) * HOUR;
         batch.row(metric, key, delta, hour + random.nextInt(3_000_000));
         hours
-            .computeIfAbsent(metric, unused -> new HashMap<>())
-            .computeIfAbsent(hour, unused -> new HashMap<>())
+            .computeIfAbsent(metric, _ -> new HashMap<>())
+            .computeIfAbsent(hour, _ -> new HashMap<>())
             .merge(key, delta, Long::sum);
       }
       engine.apply(batch.entry());
@@ -102,7 +102,7 @@ final class ScanReadsTest {
 
     /** Computed once between two changes: a test asks for every key. */
     Map<String, Long> counts(String metric, Interval interval) {
-      return sums.computeIfAbsent(metric + interval, unused -> sum(metric, interval));
+      return sums.computeIfAbsent(metric + interval, _ -> sum(metric, interval));
     }
 
     private Map<String, Long> sum(String metric, Interval interval) {
