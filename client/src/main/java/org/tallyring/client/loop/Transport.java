@@ -17,9 +17,11 @@ final class Transport {
   // Netty 4.2 deprecates these classes, but older gRPC versions embed 4.1, which has no others.
   @SuppressWarnings("deprecation")
   static EventLoopGroup singleThread(ThreadFactory thread) {
-    return Epoll.isAvailable()
-        ? new EpollEventLoopGroup(1, thread)
-        : new NioEventLoopGroup(1, thread);
+    // A conditional expression would name their common superclass, which 4.1 lacks.
+    if (Epoll.isAvailable()) {
+      return new EpollEventLoopGroup(1, thread);
+    }
+    return new NioEventLoopGroup(1, thread);
   }
 
   static Class<? extends Channel> channelType() {

@@ -186,7 +186,15 @@ final class ClientArtifactsIT {
   private static TallyProcess java(List<String> arguments) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     List<String> command =
-        List.of(java, "-Xms128m", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+        List.of(
+            java,
+            "-Xms128m",
+            "-Xmx128m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            // As in the manual, so that the JVM does not warn about Netty and Protobuf.
+            "--illegal-native-access=allow",
+            "--sun-misc-unsafe-memory-access=allow");
     return processes.startProgram("service", concat(command, arguments), Map.of());
   }
 
