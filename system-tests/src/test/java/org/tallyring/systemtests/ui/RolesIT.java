@@ -109,6 +109,9 @@ final class RolesIT {
 
   @Test
   void anAllowedOriginRecordsBeaconsAndTracedRequests() {
+    // A new context may abort the connections that it is still opening, with ERR_NETWORK_CHANGED.
+    // So the context has used the network before the requests under test.
+    tab.page().navigate(origin + "/livez");
     tab.page().navigate(shopOrigin);
 
     Object statuses =
