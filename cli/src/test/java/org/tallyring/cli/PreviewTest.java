@@ -38,7 +38,7 @@ final class PreviewTest {
         "--key 1                       | product;n~a;1~b;2~",
         "--key 1                       | sep=;~product;n~a;1~b;2~",
         "--key product                 | product\tn~a\t1~b\t2~",
-        "--key product --delta n       | product,n\ra,1\rb,1\r",
+        "--key product --delta n       | `product,n\ra,1\rb,1\r`",
         "--key product                 | Report of November,~~Made by,Ann~product,n~a,1~b,2~",
         "--key product                 | Product~product,n~a,1~b,2~",
         "--key 1                       | Report of November,~product,n~a,1~b,2~",

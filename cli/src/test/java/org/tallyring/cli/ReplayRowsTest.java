@@ -271,6 +271,7 @@ final class ReplayRowsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '#',
+      commentCharacter = '§',
       quoteCharacter = '`',
       textBlock =
           """
@@ -299,6 +300,7 @@ final class ReplayRowsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '#',
+      commentCharacter = '§',
       quoteCharacter = '`',
       textBlock =
           """
@@ -340,6 +342,7 @@ final class ReplayRowsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '#',
+      commentCharacter = '§',
       quoteCharacter = '`',
       textBlock =
           """
@@ -372,6 +375,7 @@ final class ReplayRowsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '#',
+      commentCharacter = '§',
       quoteCharacter = '`',
       textBlock =
           """
@@ -392,6 +396,7 @@ final class ReplayRowsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '#',
+      commentCharacter = '§',
       quoteCharacter = '`',
       textBlock =
           """

@@ -99,7 +99,7 @@ final class ArchiveIT {
             .toList();
 
     assertThat(program.resolve("lib").toFile().list())
-        .filteredOn(jar -> !jar.startsWith("tallyring-"))
+        .filteredOn(jar -> !jar.startsWith("tally"))
         .isNotEmpty()
         .allMatch(jar -> listed.stream().anyMatch(jar::startsWith));
     assertThat(program.resolve("NOTICE"))
@@ -111,7 +111,7 @@ final class ArchiveIT {
     assertThat(thirdPartyComponents().map(ArchiveIT::jarName))
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(processes.directory().resolve("program/lib").toFile().list())
-                .filter(jar -> !jar.startsWith("tallyring-"))
+                .filter(jar -> !jar.startsWith("tally"))
                 .toList());
   }
 

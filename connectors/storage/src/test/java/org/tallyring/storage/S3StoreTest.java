@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
@@ -116,7 +117,8 @@ final class S3StoreTest {
     "501, NotImplemented, A header is not implemented., Use a server with that feature",
   })
   void reportsTheReasonOfTheServer(int status, String code, String message, String advice) {
-    s3.rejections.add(new FakeS3.Rejection(status, code, message));
+    // The SDK retries an expired token.
+    s3.rejections.addAll(Collections.nCopies(100, new FakeS3.Rejection(status, code, message)));
 
     assertThatThrownBy(() -> create(CONTENT))
         .hasMessageStartingWith(

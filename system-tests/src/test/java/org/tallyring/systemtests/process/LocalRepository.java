@@ -61,7 +61,8 @@ public final class LocalRepository {
   public void install(String artifact, Path pom, Path target) throws IOException {
     install(artifact, pom);
     String jar = artifact + "-" + version + ".jar";
-    Files.createSymbolicLink(artifactDirectory(artifact).resolve(jar), target.resolve(jar));
+    // Maven rejects a link whose target is outside the layout of a repository.
+    Files.copy(target.resolve(jar), artifactDirectory(artifact).resolve(jar));
   }
 
   private Path artifactDirectory(String artifact) throws IOException {

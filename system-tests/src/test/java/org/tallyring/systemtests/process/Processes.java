@@ -34,13 +34,14 @@ public final class Processes
   /**
    * Page faults are slow in a virtual machine, and a growing metaspace causes full collections. The
    * tests of the archive and the image verify the bytecode. As in the launcher, Netty does not
-   * initialize Java Flight Recorder.
+   * initialize Java Flight Recorder, and libraries use sun.misc.Unsafe without a warning.
    */
   private static final List<String> START_OPTIONS =
       Stream.concat(
               HugePages.javaOptions().stream(),
               Stream.of(
                   "-XX:MetaspaceSize=256m",
+                  "--sun-misc-unsafe-memory-access=allow",
                   "-XX:+UnlockDiagnosticVMOptions",
                   "-XX:-BytecodeVerificationRemote",
                   "-Dio.netty.jfr.enabled=false",
