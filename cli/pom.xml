@@ -280,6 +280,8 @@
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
+                <argument>--enable-native-access=ALL-UNNAMED</argument>
+                <argument>--sun-misc-unsafe-memory-access=allow</argument>
                 <argument>-XX:DumpLoadedClassList=${project.build.directory}/tallyring/classes.list</argument>
                 <argument>--add-opens=java.base/java.io=ALL-UNNAMED</argument>
                 <argument>--add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argument>
