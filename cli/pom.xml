@@ -281,7 +281,8 @@
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>--enable-native-access=ALL-UNNAMED</argument>
-                <argument>--sun-misc-unsafe-memory-access=allow</argument>
+                <!-- A JDK that no longer supports the value ignores the property, but would reject the flag. -->
+                <argument>-Dsun.misc.unsafe.memory.access=allow</argument>
                 <argument>-XX:DumpLoadedClassList=${project.build.directory}/tallyring/classes.list</argument>
                 <argument>--add-opens=java.base/java.io=ALL-UNNAMED</argument>
                 <argument>--add-opens=java.base/sun.nio.ch=ALL-UNNAMED</argument>
