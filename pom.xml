@@ -128,7 +128,11 @@
     <!-- For its health classes, which have other names in Spring Boot 3. -->
     <spring-boot-health.version>4.2.1</spring-boot-health.version>
     <snappy.version>1.1.10.13</snappy.version>
-    <preact.version>10.28.0</preact.version>
+    <!--
+      Held at 10.26.4 until there is a WebJar of a fixed release, such as 10.29.8. 10.28.0 loses rows of keyed lists, which
+      TableWalkIT detects, and all WebJars from 10.26.6 to 10.28.0 have CVE-2026-22028.
+    -->
+    <preact.version>10.26.4</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <brotli4j.version>1.24.0</brotli4j.version>
     <!-- Recognizes crawlers by the rules of uap-core that it bundles. -->

@@ -19,7 +19,7 @@ import org.tallyring.aggregator.web.http.RestAuthorizer.ReadOnly;
 final class Pages {
 
   private static final String DIRECTORY = "org/tallyring/aggregator/page/";
-  private static final String PREACT = "META-INF/resources/webjars/preact/10.28.0/dist/";
+  private static final String PREACT = "META-INF/resources/webjars/preact/10.26.4/dist/";
   private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/dist/";
 
   /** The pages other than the dashboard. Each has an HTML file and a module of the same name. */
