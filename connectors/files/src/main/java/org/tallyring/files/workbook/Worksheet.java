@@ -2,20 +2,16 @@ package org.tallyring.files.workbook;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.zip.ZipFile;
 import org.dhatim.fastexcel.reader.Cell;
 import org.dhatim.fastexcel.reader.ExcelReaderException;
 import org.dhatim.fastexcel.reader.ReadableWorkbook;
@@ -27,8 +23,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Streams the rows of one sheet. Not thread-safe. */
 public final class Worksheet implements Closeable {
-
-  private static final Pattern FROM_1904 = Pattern.compile("date1904\\s*=\\s*[\"'](1|true)[\"']");
 
   private final ReadableWorkbook workbook;
   private final String name;
@@ -60,7 +54,7 @@ public final class Worksheet implements Closeable {
           sheets.stream().filter(s -> s.getVisibility() == SheetVisibility.VISIBLE).toList();
       for (Sheet sheet : name == null ? visible : sheets) {
         if (name == null || sheet.getName().strip().equalsIgnoreCase(name.strip())) {
-          return new Worksheet(workbook, sheet, new CellText(isFrom1904(file)));
+          return new Worksheet(workbook, sheet, new CellText(workbook.isDate1904()));
         }
       }
       throw new IOException(
@@ -83,17 +77,6 @@ public final class Worksheet implements Closeable {
           .filter(sheet -> sheet.getVisibility() == SheetVisibility.VISIBLE)
           .map(Sheet::getName)
           .toList();
-    }
-  }
-
-  /**
-   * Reads the date1904 flag directly, because the library recognizes only "true" and Excel writes
-   * "1".
-   */
-  private static boolean isFrom1904(Path file) throws IOException {
-    try (ZipFile zip = new ZipFile(file.toFile());
-        InputStream in = zip.getInputStream(zip.getEntry("xl/workbook.xml"))) {
-      return FROM_1904.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8)).find();
     }
   }
 
@@ -122,7 +105,9 @@ public final class Worksheet implements Closeable {
         return null;
       }
       Row row = rows.next();
-      number = row.getRowNum();
+      // A row without the attribute r follows the previous one. The library gives it the number of
+      // rows before it in the file, which is lower.
+      number = Math.max(number + 1, row.getRowNum());
       numeric = new BitSet();
       List<String> cells = new ArrayList<>(row.getCellCount());
       for (Cell cell : row) {

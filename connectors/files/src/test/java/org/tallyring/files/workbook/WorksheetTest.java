@@ -13,9 +13,13 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.dhatim.fastexcel.Workbook;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class WorksheetTest {
 
@@ -76,6 +80,36 @@ final class WorksheetTest {
 
     try (Worksheet sheet = Worksheet.open(file, null)) {
       assertThat(rows(sheet)).containsExactly("1: 2026-11-24T06:00:00");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-,-,-,-, 1 2 3 4",
+    "1,-,7,-, 1 2 7 8",
+    "2,-,-,9, 2 3 4 9",
+    "-,3,-,-, 1 3 4 5",
+  })
+  void aRowWithoutANumberFollowsThePreviousRow(
+      String first, String second, String third, String fourth, String numbers) throws IOException {
+    Path file = directory.resolve("streamed.xlsx");
+    try (OutputStream out = Files.newOutputStream(file);
+        Workbook workbook = new Workbook(out, "test", null)) {
+      workbook.newWorksheet("Sales").value(0, 0, 5);
+    }
+    String data =
+        Stream.of(first, second, third, fourth)
+            .map(number -> number.equals("-") ? "<row>" : "<row r=\"" + number + "\">")
+            .map(start -> start + "<c><v>5</v></c><c><v>6</v></c></row>")
+            .collect(Collectors.joining());
+    try (FileSystem parts = FileSystems.newFileSystem(file)) {
+      Path part = parts.getPath("xl", "worksheets", "sheet1.xml");
+      Files.writeString(part, Files.readString(part).replaceFirst("<row .*</row>", data));
+    }
+
+    try (Worksheet sheet = Worksheet.open(file, null)) {
+      assertThat(rows(sheet))
+          .isEqualTo(Stream.of(numbers.split(" ")).map(number -> number + ": 5|6").toList());
     }
   }
 
