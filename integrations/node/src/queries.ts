@@ -80,6 +80,8 @@ export interface Row {
   score?: number;
   included?: Record<string, Count>;
   keys?: number;
+  /** With `ties: "equal"`, true if `k` omits keys or label values that share the last rank. */
+  ties_omitted?: boolean;
   compared?: Result;
   compared_count?: Count;
   baseline_count?: Count;

@@ -38,6 +38,7 @@ class Row(TypedDict, total=False):
     total: Number
     score: Number
     keys: int
+    ties_omitted: bool
     included: dict[str, Number]
     baseline_count: Number
     baseline_mean: Number

@@ -196,6 +196,14 @@ public final class QueryResult {
     }
 
     /**
+     * With {@link Query#equalTies}, whether the limit on {@link #rows} omits keys or label values
+     * that share the last rank. Always false in a page, and from a server that does not report it.
+     */
+    public boolean tiesOmitted() {
+      return row.getTiesOmitted();
+    }
+
+    /**
      * For a funnel step, the part of {@link #count} that reached it only if steps within one bucket
      * were in order. Empty for other rows, and from a server that does not report it.
      */

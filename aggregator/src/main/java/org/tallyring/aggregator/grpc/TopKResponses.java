@@ -34,6 +34,7 @@ final class TopKResponses {
         GetTopKResponse.newBuilder()
             .setLabel(result.getLabel())
             .addAllItems(items(result))
+            .setTiesOmitted(result.getTotal().getTiesOmitted())
             .addAllNotes(result.getNotesList());
     if (result.hasTotalCount()) {
       response.setTotalCount(result.getTotalCount());
@@ -52,6 +53,7 @@ final class TopKResponses {
         WatchTopKResponse.newBuilder()
             .setLabel(result.getLabel())
             .setUnchanged(unchanged)
+            .setTiesOmitted(result.getTotal().getTiesOmitted())
             .addAllItems(unchanged ? List.of() : items(result));
     return (result.hasTotalCount() ? response.setTotalCount(result.getTotalCount()) : response)
         .build();

@@ -15,6 +15,7 @@ import org.tallyring.aggregator.merge.MergedTopK;
 import org.tallyring.aggregator.merge.Quality;
 import org.tallyring.aggregator.merge.RankedCounts;
 import org.tallyring.proto.internal.v1.Interval;
+import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -24,6 +25,7 @@ import org.tallyring.proto.window.Windows;
 import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.TimedScan;
+import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.ResultTree;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.WindowKey;
@@ -35,7 +37,7 @@ import org.tallyring.topology.window.WindowLevel;
  */
 final class OpenWindowPlan {
 
-  private record Shape(int k, boolean equalTies) {}
+  private record Shape(int k, boolean equalTies, boolean tiesOmitted) {}
 
   /** Further shapes of a ranking are built for each query. */
   private static final int MAX_SHAPES = 8;
@@ -86,18 +88,27 @@ final class OpenWindowPlan {
         plan.metric().hasDistinct() || plan.metric().hasHeavyHitters()
             ? OptionalLong.empty()
             : merged.total();
-    if (plan.isOneRanking() ? !merged.holds(plan.k()) : total.isEmpty()) {
+    int rows = OmittedTies.rowsToRead(plan);
+    // A collected ranking is truncated at the largest k, so it lacks the row after that.
+    if (plan.isOneRanking() ? rows > Limits.RANKED_KEYS || !merged.holds(rows) : total.isEmpty()) {
       return Optional.empty();
     }
-    Shape shape = new Shape(plan.isOneRanking() ? plan.k() : 0, plan.hasEqualTies());
+    RankedCounts ranking = merged.ranking();
+    Shape shape =
+        plan.isOneRanking()
+            ? new Shape(
+                plan.k(),
+                plan.hasEqualTies(),
+                OmittedTies.exist(plan, ranking.size(), ranking::count))
+            : new Shape(0, false, false);
     Map<Shape, QueryRow> built = roots.get(merged, added -> new ConcurrentHashMap<>());
     QueryRow root = built.get(shape);
     if (root == null) {
       // Concurrent readers must get the same object, which makes their results cheap to compare.
       root =
           built.size() < MAX_SHAPES
-              ? built.computeIfAbsent(shape, added -> root(merged.ranking(), total, shape))
-              : root(merged.ranking(), total, shape);
+              ? built.computeIfAbsent(shape, added -> root(ranking, total, shape))
+              : root(ranking, total, shape);
     }
     QueryResponse.Builder response = ResultTree.header(plan, label(time, open)).setTotal(root);
     total.ifPresent(response::setTotalCount);
@@ -106,7 +117,7 @@ final class OpenWindowPlan {
   }
 
   private static QueryRow root(RankedCounts ranking, OptionalLong total, Shape shape) {
-    QueryRow.Builder root = QueryRow.newBuilder();
+    QueryRow.Builder root = QueryRow.newBuilder().setTiesOmitted(shape.tiesOmitted());
     total.ifPresent(root::setCount);
     long rank = 0;
     for (int i = 0; i < Math.min(shape.k(), ranking.size()); i++) {

@@ -14,6 +14,7 @@ import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.KeyRows;
+import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.ResultTree;
 
@@ -29,7 +30,7 @@ record OverallTop(QueryPlan plan, QueryScans scans) {
     ScanRequest.Builder whole =
         ScanRequest.newBuilder()
             .setPlan(time.scan().toBuilder().clearSlices())
-            .setRows(RowSelection.newBuilder().setK(plan.k()));
+            .setRows(RowSelection.newBuilder().setK(OmittedTies.rowsToRead(plan)));
     PageCursor none = PageCursor.getDefaultInstance();
     TimedScan earlier = time.earlier();
     return scans
@@ -37,11 +38,17 @@ record OverallTop(QueryPlan plan, QueryScans scans) {
         .thenCompose(top -> {
           scans.requireAnyRange(top);
           CompletableFuture<PeriodResult> present = lines(time, top.response());
-          return earlier == null
-              ? present.thenApply(lines -> ResultTree.build(plan, lines, null, none))
-              : present.thenCombine(
-                  lines(earlier, top.response()),
-                  (lines, compared) -> ResultTree.build(plan, lines, compared, none));
+          CompletableFuture<QueryResponse> tree =
+              earlier == null
+                  ? present.thenApply(lines -> ResultTree.build(plan, lines, null, none))
+                  : present.thenCombine(
+                      lines(earlier, top.response()),
+                      (lines, compared) -> ResultTree.build(plan, lines, compared, none));
+          boolean omitted = OmittedTies.exist(plan, top.response().getGroups(0).getRowsList());
+          return tree.thenApply(response ->
+              response.toBuilder()
+                  .setTotal(response.getTotal().toBuilder().setTiesOmitted(omitted))
+                  .build());
         });
   }
 
@@ -49,7 +56,8 @@ record OverallTop(QueryPlan plan, QueryScans scans) {
    * The sums of all keys and the rows of the top keys. Conditions have only selected those keys.
    */
   private CompletableFuture<PeriodResult> lines(TimedScan time, ScanResponse top) {
-    List<ByteString> keys = top.getGroups(0).getRowsList().stream().map(KeyRow::getKey).toList();
+    List<ByteString> keys =
+        top.getGroups(0).getRowsList().stream().limit(plan.k()).map(KeyRow::getKey).toList();
     ScanPlan steps = time.scan().toBuilder().clearConditions().build();
     // A line needs its points of 0 too, which heavy hitters do not know.
     ScanPlan withZeros = steps.toBuilder().setZeros(!plan.metric().hasHeavyHitters()).build();

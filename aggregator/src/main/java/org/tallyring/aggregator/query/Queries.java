@@ -37,6 +37,7 @@ import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PageTokens;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.Resolved;
@@ -212,7 +213,7 @@ public final class Queries {
                     freshRankings(plan)
                         .thenCompose(
                             fresh -> scan(plan, sample, onCollected, abandoned, MAX_ROUNDS)))
-                .thenApply(response -> ResultScales.add(plan, response)))
+                .thenApply(response -> ResultScales.add(plan, OmittedTies.addNote(plan, response))))
         .thenApply(response -> {
           if (!RequestChecks.allowsPartial(request)) {
             requireComplete(response.getLabel());

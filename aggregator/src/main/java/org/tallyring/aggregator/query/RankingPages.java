@@ -22,6 +22,7 @@ import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.KeyRows;
+import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PeriodResult;
 
 /**
@@ -45,13 +46,14 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
       return page(time, cursor, 0);
     }
     if (time.scan().getRankKeys()) {
+      int k = OmittedTies.rowsToRead(plan);
       // A long ranking contains every shorter one, so few sizes need to be cached.
       request
           .getRowsBuilder()
           .setK(
               !plan.isOneRanking()
-                  ? plan.k()
-                  : plan.k() <= 10 ? 10 : plan.k() <= 100 ? 100 : Limits.RANKED_KEYS);
+                  ? k
+                  : k <= 10 ? 10 : k <= 100 ? 100 : Math.max(k, Limits.RANKED_KEYS));
     }
     return scans
         .scan(time, request)

@@ -211,6 +211,7 @@ public final class ResultTree {
             .filter(value -> !cursor.hasLast() || order.compare(value, cursor.getLast()) > 0)
             .limit(plan.scan().getRankKeys() ? Limits.RANKED_KEYS : plan.k())
             .toList();
+    parent.setTiesOmitted(!plan.scan().getRankKeys() && OmittedTies.exist(plan, all));
     long[] ranks = KeyRows.ranks(plan, ranked, cursor);
     Map<ByteString, Long> earlierRanks = earlierLabelRanks();
     for (int i = 0; i < ranks.length; i++) {
@@ -289,6 +290,7 @@ public final class ResultTree {
       ranked = present.group(id).getRowsList();
       rankedTotal = present.group(id).getKeys();
     }
+    parent.setTiesOmitted(OmittedTies.exist(plan, present.group(id).getRowsList()));
     List<QueryRow> rows =
         present.keys(id).isEmpty() || plan.request().getRanksOfCount() > 0
             ? Lists.transform(RequestChecks.rankedKeys(plan.request()), key -> present.key(id, key))

@@ -167,7 +167,7 @@ public final class ResultDocument {
       }
       document.put("compared", compared);
     }
-    document.put("items", list(root, this::item));
+    nested(document, root, 0);
   }
 
   /** The fields of the rank of one key or label value in a group. */
@@ -198,6 +198,9 @@ public final class ResultDocument {
   private void nested(Map<String, @Nullable Object> fields, QueryRow parent, int depth) {
     if (depth == response.getDimensionsCount()) {
       return;
+    }
+    if (parent.getTiesOmitted()) {
+      fields.put("ties_omitted", true);
     }
     Dimension dimension = response.getDimensions(depth);
     switch (dimension.getKind()) {

@@ -67,9 +67,18 @@ final class ExpectedRows {
       rows.add(row);
       sum += value.sums().count(query.metric());
     }
+    if (!query.ranksKeys()) {
+      addOmittedTies(fields, labelValues(now), limit);
+    }
     fields.put("by", query.label().orElseThrow());
     fields.put("rows", rows);
     return sum;
+  }
+
+  private void addOmittedTies(Map<String, Object> fields, List<Ranked> all, int k) {
+    if (!query.is("ranking") && all.size() > k && all.get(k).rank() == all.get(k - 1).rank()) {
+      fields.put("ties_omitted", true);
+    }
   }
 
   private List<Ranked> labelValues(Groups groups) {
@@ -163,6 +172,7 @@ final class ExpectedRows {
       fields.put(
           "items",
           items.stream().limit(query.is("ranking") ? 1_000 : query.number("k", 10)).toList());
+      addOmittedTies(fields, keys, query.number("k", 10));
       return;
     }
     int position = keys.indexOf(Ranker.find(keys, query.key()));
