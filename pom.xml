@@ -162,7 +162,6 @@
     <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- Maven plug-ins -->
-    <build-helper-maven-plugin.version>3.9.1</build-helper-maven-plugin.version>
     <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
     <exec-maven-plugin.version>3.8.0</exec-maven-plugin.version>
     <jdeb.version>1.15</jdeb.version>
@@ -1125,11 +1124,6 @@
           <groupId>com.google.cloud.tools</groupId>
           <artifactId>jib-maven-plugin</artifactId>
           <version>${jib-maven-plugin.version}</version>
-        </plugin>
-        <plugin>
-          <groupId>org.codehaus.mojo</groupId>
-          <artifactId>build-helper-maven-plugin</artifactId>
-          <version>${build-helper-maven-plugin.version}</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

@@ -153,9 +153,6 @@
               <filesets>
                 <fileset>
                   <directory>${project.build.directory}/tallyring/lib</directory>
-                  <excludes>
-                    <exclude>${project.artifactId}-${project.version}-*</exclude>
-                  </excludes>
                 </fileset>
               </filesets>
             </configuration>
@@ -181,56 +178,11 @@
             </manifestEntries>
           </archive>
         </configuration>
-        <executions>
-          <execution>
-            <!--
-              The same classes, with only the libraries that a query command needs. The JVM opens every
-              jar on its class path, and all of them would take a third of the time of `tally top`.
-            -->
-            <id>query-jar</id>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-            <configuration>
-              <classifier>queries</classifier>
-              <outputDirectory>${project.build.directory}/tallyring/lib</outputDirectory>
-              <archive>
-                <manifest>
-                  <addClasspath>false</addClasspath>
-                </manifest>
-                <manifestEntries>
-                  <Class-Path>${query.libraries}</Class-Path>
-                </manifestEntries>
-              </archive>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <execution>
-            <id>query-jar</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>build-classpath</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <includeArtifactIds>
-                tallyring-console,tallyring-connection,tallyring-files,tallyring-client,tallyring-query,tallyring-proto,tallyring-topology,
-                hash4j,picocli,jackson-core,
-                grpc-api,grpc-core,grpc-netty-shaded,grpc-protobuf,grpc-protobuf-lite,grpc-services,grpc-stub,grpc-util,
-                protobuf-java,proto-google-common-protos,perfmark-api,guava,failureaccess,
-                slf4j-api,logback-classic,logback-core
-              </includeArtifactIds>
-              <prefix>.</prefix>
-              <fileSeparator>/</fileSeparator>
-              <pathSeparator>:</pathSeparator>
-              <outputProperty>query.jars</outputProperty>
-            </configuration>
-          </execution>
           <execution>
             <id>lib</id>
             <phase>package</phase>
@@ -240,26 +192,6 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/tallyring/lib</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- A manifest separates jars with spaces, which the dependency plugin cannot write. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>query-jar</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>regex-property</goal>
-            </goals>
-            <configuration>
-              <name>query.libraries</name>
-              <value>${query.jars}</value>
-              <regex>jar:\.</regex>
-              <replacement>jar .</replacement>
             </configuration>
           </execution>
         </executions>
