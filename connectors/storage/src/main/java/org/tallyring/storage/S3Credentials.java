@@ -4,6 +4,7 @@ import com.google.common.base.Strings;
 import com.google.common.base.Throwables;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -15,6 +16,7 @@ import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider
 import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.exception.NonRetryableException;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 import software.amazon.awssdk.utils.IoUtils;
@@ -94,6 +96,15 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
                 "cannot load S3 credentials from " + String.join("; from ", failures),
                 "Correct that source",
                 null));
+  }
+
+  /** The SDK calls this when the server rejects a token, so that its retry gets a new one. */
+  @Override
+  public CompletableFuture<Void> invalidate(AwsCredentialsIdentity rejected) {
+    Source source = chosen;
+    return source == null
+        ? CompletableFuture.completedFuture(null)
+        : source.provider().invalidate(rejected);
   }
 
   private static String reason(RuntimeException e) {

@@ -7,6 +7,8 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,12 +29,16 @@ final class FakeS3 implements AutoCloseable {
   volatile boolean hasObjectLock;
   volatile String lastAuthorization = "";
 
+  /** The key that the endpoint /role issues. The bucket rejects the role's earlier keys. */
+  volatile String roleKey = "role-1";
+
   private final Map<String, byte[]> objects = new ConcurrentHashMap<>();
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
   FakeS3() throws IOException {
     server.createContext("/bucket", this::serve);
+    server.createContext("/role", this::issueKey);
     server.start();
   }
 
@@ -40,8 +46,22 @@ final class FakeS3 implements AutoCloseable {
     return "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
+  private void issueKey(HttpExchange exchange) throws IOException {
+    reply(
+        exchange,
+        200,
+        """
+        {"AccessKeyId":"%s","SecretAccessKey":"hidden","Token":"hidden","Expiration":"%s"}
+        """
+            .formatted(roleKey, Instant.now().plus(Duration.ofHours(6))));
+  }
+
   private void serve(HttpExchange exchange) throws IOException {
     lastAuthorization = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
+    if (lastAuthorization.contains("=role-") && !lastAuthorization.contains("=" + roleKey + "/")) {
+      reply(exchange, 400, "<Error><Code>ExpiredToken</Code><Message>Expired.</Message></Error>");
+      return;
+    }
     String key = exchange.getRequestURI().getPath().replaceFirst("/bucket/?", "");
     switch (exchange.getRequestMethod()) {
       case "PUT" -> put(exchange, key);

@@ -127,6 +127,19 @@ final class S3StoreTest {
   }
 
   @Test
+  void refreshesATokenThatTheServerRejects() throws IOException {
+    Files.delete(credentials);
+    System.setProperty("aws.containerCredentialsFullUri", s3.endpoint() + "/role");
+    try (ObjectStore store = open()) {
+      store.list("");
+      s3.roleKey = "role-2";
+
+      assertThat(store.list("")).isEmpty();
+      assertThat(s3.lastAuthorization).contains("Credential=role-2/");
+    }
+  }
+
+  @Test
   void rereadsRotatedProfileKeys() throws IOException {
     try (ObjectStore store = open()) {
       store.list("");
