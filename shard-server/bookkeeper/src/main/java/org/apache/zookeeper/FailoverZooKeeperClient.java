@@ -23,9 +23,8 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
   private final String servers;
   private final ZooKeeperWatcherBase watcher;
 
-  /** Assigned by {@link #createConnection}, which the superclass's constructor calls. */
-  @SuppressWarnings("NullAway.Init")
-  private ServerSelector firstSelector;
+  /** Assigned before the superclass's constructor, which calls {@link #createConnection}. */
+  private final ServerSelector firstSelector;
 
   /** The latest session after the first. Confined to the reconnecting thread. */
   private @Nullable ZooKeeper replacement;
@@ -33,6 +32,7 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
   /** Starts to connect; see {@link #waitForConnection}. */
   public FailoverZooKeeperClient(String servers, ZooKeeperWatcherBase watcher, RetryPolicy retries)
       throws IOException {
+    firstSelector = new ServerSelector(ServerSelector.serversOf(servers));
     super(
         servers,
         watcher.getZkSessionTimeOut(),
@@ -60,7 +60,6 @@ public final class FailoverZooKeeperClient extends ZooKeeperClient {
       byte[] password,
       boolean readOnly)
       throws IOException {
-    firstSelector = new ServerSelector(hosts);
     return new ClientCnxn(
         firstSelector,
         sessionTimeout,

@@ -106,13 +106,22 @@ public final class ServerSelector implements HostProvider {
     this.servers = servers;
   }
 
+  /**
+   * Lists the servers of a connect string. Each attempt at a name picks one of its addresses at
+   * random; by default, ZooKeeper tries only the first.
+   */
+  public static HostProvider serversOf(String connectString) {
+    ZKClientConfig config = new ZKClientConfig();
+    config.setProperty(ZKClientConfig.ZOOKEEPER_SHUFFLE_DNS_RESPONSE, "true");
+    return new StaticHostProvider(
+        new ConnectStringParser(connectString).getServerAddresses(), config);
+  }
+
   /** Starts to open a monitored session. */
   public static ZooKeeper connect(
       String connectString, int sessionTimeoutMillis, Watcher watcher, ZKClientConfig config)
       throws IOException {
-    ServerSelector selector =
-        new ServerSelector(
-            new StaticHostProvider(new ConnectStringParser(connectString).getServerAddresses()));
+    ServerSelector selector = new ServerSelector(serversOf(connectString));
     ZooKeeper session =
         new ZooKeeper(connectString, sessionTimeoutMillis, watcher, false, selector, config);
     selector.monitor(session, () -> session.getState().isAlive());

@@ -12,6 +12,7 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.coordination.curator.ServerSelector;
 
 /**
  * Detects ZooKeeper metadata that is older than a bookie's data. Thread-safe; calls block.
@@ -195,7 +196,9 @@ final class MetadataGuard implements AutoCloseable {
         new ZooKeeper(
             settings.zooKeeper(),
             timeoutMillis,
-            event -> established.complete(event.getState() == KeeperState.SyncConnected));
+            event -> established.complete(event.getState() == KeeperState.SyncConnected),
+            /* canBeReadOnly= */ false,
+            ServerSelector.serversOf(settings.zooKeeper()));
     session = next;
     if (closed
         || !established.completeOnTimeout(false, timeoutMillis, TimeUnit.MILLISECONDS).join()) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -89,6 +90,55 @@ final class ServerSelectorTest {
         second.heal();
         session.close();
       }
+    }
+  }
+
+  /** Runs in another JVM, because a JVM reads the name of its hosts file only once. */
+  @Test
+  void everyAddressOfANameIsTried(@TempDir Path directory) throws Exception {
+    Path hosts = directory.resolve("hosts");
+    Files.writeString(hosts, "127.0.0.2 ensemble\n127.0.0.1 ensemble localhost\n");
+    Path output = directory.resolve("output");
+    try (TestingServer server = LocalZooKeeper.start(directory);
+        // Unlike the server, it listens only on 127.0.0.1.
+        SilencedLink link = new SilencedLink(server.getPort())) {
+      Process client =
+          new ProcessBuilder(
+                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                  "-XX:TieredStopAtLevel=1",
+                  "-Djdk.net.hosts.file=" + hosts,
+                  "-cp",
+                  System.getProperty("java.class.path"),
+                  Sessions.class.getName(),
+                  "ensemble:" + link.port())
+              .redirectErrorStream(true)
+              .redirectOutput(output.toFile())
+              .start();
+      try {
+        assertThat(client.waitFor(1, MINUTES)).as("both sessions have connected").isTrue();
+        assertThat(client.exitValue()).as(Files.readString(output)).isZero();
+      } finally {
+        client.destroyForcibly();
+      }
+    }
+  }
+
+  /** Exits when a session of each kind has connected to the servers in its argument. */
+  static final class Sessions {
+
+    private Sessions() {}
+
+    static void main(String[] args) throws Exception {
+      ZooKeeper coordination =
+          ServerSelector.connect(args[0], SESSION_MILLIS, event -> {}, new ZKClientConfig());
+      ZooKeeper journal =
+          new FailoverZooKeeperClient(
+              args[0],
+              new ZooKeeperWatcherBase(SESSION_MILLIS, false),
+              new BoundExponentialBackoffRetryPolicy(0, 0, 0));
+      await().forever().until(() -> coordination.getSessionId() != 0);
+      await().forever().until(() -> journal.getSessionId() != 0);
+      System.exit(0);
     }
   }
 
