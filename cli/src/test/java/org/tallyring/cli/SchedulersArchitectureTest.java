@@ -3,14 +3,19 @@ package org.tallyring.cli;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Test;
 import org.tallyring.testkit.MainClasses;
 
-/** Covers the long-running code outside the shard server, which has the same rule. */
+/** The rules for the executors of long-running code. */
 final class SchedulersArchitectureTest {
 
+  /** The shard server has the same rule. */
   @Test
   void schedulersLogFailures() {
     noClasses()
@@ -25,5 +30,48 @@ final class SchedulersArchitectureTest {
             new ClassFileImporter()
                 .importUrls(
                     MainClasses.in("access", "aggregator", "cli", "export", "kafka", "node")));
+  }
+
+  /**
+   * The common pool has one thread on two cores, so one slow task delays all others. {@code
+   * orTimeout} and {@code completeOnTimeout} complete on the JDK's timer thread instead.
+   */
+  @Test
+  void nothingRunsInTheCommonPool() {
+    JavaClasses classes =
+        new ClassFileImporter()
+            .importUrls(
+                MainClasses.in(
+                    "access",
+                    "aggregator",
+                    "cli",
+                    "client",
+                    "mapping",
+                    "node",
+                    "query",
+                    "shardserver",
+                    "topology"));
+
+    assertThat(
+            classes.stream()
+                .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
+                .filter(SchedulersArchitectureTest::usesCommonPool)
+                .map(JavaAccess::getDescription))
+        .as("calls that need an executor of their own")
+        .isEmpty();
+  }
+
+  private static boolean usesCommonPool(JavaCodeUnitAccess<?> call) {
+    String method = call.getTarget().getFullName();
+    if (method.matches(".*\\.Complet(ableFuture|ionStage)\\.(\\w+Async|delayedExecutor)\\(.*")) {
+      return !method.endsWith(".Executor)");
+    }
+    // Without these options, a cache uses the pool only for brief maintenance that nothing awaits.
+    if (method.matches(".*\\.Caffeine\\.(buildAsync|refreshAfterWrite|removalListener)\\(.*")) {
+      return call.getOrigin().getMethodCallsFromSelf().stream()
+          .noneMatch(other -> other.getTarget().getFullName().contains(".Caffeine.executor("));
+    }
+    return method.matches(".*\\.(commonPool|defaultExecutor|parallelStream)\\(\\)")
+        || method.matches("java\\.util\\..*\\.parallel\\w*\\(.*");
   }
 }

@@ -140,7 +140,7 @@ public final class Node implements AutoCloseable {
   private void checkReady() {
     // First, so that a failed check is repeated.
     if (!ready.isDone() && !stopping) {
-      CompletableFuture.delayedExecutor(POLL.toMillis(), TimeUnit.MILLISECONDS)
+      CompletableFuture.delayedExecutor(POLL.toMillis(), TimeUnit.MILLISECONDS, servers.executor())
           .execute(this::checkReady);
     }
     if (!ready.isDone() && shard.isReady()) {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
@@ -82,6 +83,10 @@ public final class ServerGroup implements AutoCloseable {
   /** Creates the registry in the background. */
   public ServerGroup(Supplier<PrometheusMeterRegistry> registry) {
     metrics = async(registry);
+  }
+
+  Executor executor() {
+    return executor;
   }
 
   <T> CompletableFuture<T> async(Supplier<T> task) {

@@ -3,6 +3,11 @@ package org.tallyring.aggregator.query;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.tallyring.aggregator.query.RankingPages.Page;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -25,6 +30,9 @@ import org.tallyring.topology.window.KeptBuckets;
 /** Runs one query, for one choice of buckets: resolves its time, and assembles its result. */
 final class QueryRun {
 
+  /** Computes the expected counts of series, on at most one thread per core. */
+  private static final Executor USUAL_SERIES = usualSeriesThreads();
+
   private final QueryPlan plan;
   private final QueryScans scans;
   private final long nowMillis;
@@ -40,6 +48,16 @@ final class QueryRun {
     this.scans = new QueryScans(plan, scans, nowMillis, abandoned);
     this.nowMillis = nowMillis;
     this.cursor = cursor;
+  }
+
+  private static Executor usualSeriesThreads() {
+    int cores = Runtime.getRuntime().availableProcessors();
+    ThreadFactory threads = Thread.ofPlatform().name("usual-series-", 0).daemon().factory();
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            cores, cores, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   /** Finds what the query's time depends on, which may take a scan. */
@@ -110,7 +128,8 @@ final class QueryRun {
                     "some ranges are unavailable, which would look like a drop; retry");
               }
               return UsualSeries.incomplete(series);
-            });
+            },
+            USUAL_SERIES);
   }
 
   private CompletableFuture<QueryResponse> tree(TimedScan time) {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
 import org.apache.zookeeper.server.ZooKeeperServer;
@@ -76,6 +77,10 @@ public final class EnsembleZooKeeper implements AutoCloseable {
    * starts or is overloaded can miss heartbeats for a second. A dead leader times out sooner.
    */
   private static final Duration BROKEN_LINK_GRACE = Duration.ofSeconds(2);
+
+  /** Gives each delayed task its own thread: they are rare, and leaving a leader can block. */
+  private static final Executor DELAYED =
+      task -> Thread.ofPlatform().name("zookeeper-follower").daemon().start(task);
 
   /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
   private static final int INIT_LIMIT_MILLIS = 10_000;
@@ -152,7 +157,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
 
     private void leaveAvoidedLeader() {
       Duration grace = grace();
-      CompletableFuture.delayedExecutor(grace.toMillis(), TimeUnit.MILLISECONDS)
+      CompletableFuture.delayedExecutor(grace.toMillis(), TimeUnit.MILLISECONDS, DELAYED)
           .execute(() -> leaveIfAvoidedFor(grace));
     }
 
@@ -162,7 +167,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
         if (election().avoids(leaderId, grace)) {
           log.warn(
               "Leaving ZooKeeper's leader, voter {}: the link to its node is broken", leaderId);
-          new Thread(following::leave, "leave-leader").start();
+          following.leave();
         }
       }
     }
@@ -240,7 +245,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
           Socket leader = follower.getSocket();
           long age = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - createdAt);
           long seconds = Math.max(NEW_LEADER_SECONDS, startSeconds - age);
-          CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS)
+          CompletableFuture.delayedExecutor(seconds, TimeUnit.SECONDS, DELAYED)
               .execute(() -> shortenTimeout(leader));
         }
       }

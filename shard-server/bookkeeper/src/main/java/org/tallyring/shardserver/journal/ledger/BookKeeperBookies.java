@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -50,6 +51,10 @@ final class BookKeeperBookies implements RegisteredBookies {
   private static final Logger log = LoggerFactory.getLogger(BookKeeperBookies.class);
 
   private static final long TIMEOUT_SECONDS = 10;
+
+  /** Runs the steps of an operator's request that block on ZooKeeper, each on its own thread. */
+  private static final Executor BLOCKING =
+      task -> Thread.ofPlatform().name("bookie-admin").daemon().start(task);
 
   private final JournalSettings settings;
   private final ReroutedBookKeeper client;
@@ -132,7 +137,7 @@ final class BookKeeperBookies implements RegisteredBookies {
 
   @Override
   public CompletableFuture<String> acceptLoss(String id) {
-    return withTimeout(list().thenApplyAsync(all -> acceptLoss(id, all)));
+    return withTimeout(list().thenApplyAsync(all -> acceptLoss(id, all), BLOCKING));
   }
 
   private String acceptLoss(String id, List<Bookie> all) {
@@ -298,9 +303,11 @@ final class BookKeeperBookies implements RegisteredBookies {
     return withTimeout(ids())
         .thenCompose(ids ->
             withTimeout(requireGone(bookie, ids).thenCompose(removal::ledgersOn))
-                .thenApplyAsync(stored ->
-                    removal.attempt(
-                        bookie, replace, stored, intact(ids), ids.writable(), findings(bookie))));
+                .thenApplyAsync(
+                    stored ->
+                        removal.attempt(
+                            bookie, replace, stored, intact(ids), ids.writable(), findings(bookie)),
+                    BLOCKING));
   }
 
   private static CompletableFuture<BookieId> requireGone(BookieId bookie, Ids ids) {
