@@ -138,7 +138,7 @@ public final class Tally {
   public static void main(String[] args) {
     boolean nativeCode = NativeLibraries.chooseDirectory();
     // Set before the first logger is created, because the Logback configuration reads it.
-    boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isRemove(args);
+    boolean server = args.length > 0 && SERVERS.contains(args[0]) && !hasSubcommand(args);
     // A standalone on a terminal logs only warnings, so that its output stays readable.
     boolean interactive = server && args[0].equals("standalone") && System.console() != null;
     System.setProperty("tally.log.level", server && !interactive ? "INFO" : "WARN");
@@ -153,6 +153,11 @@ public final class Tally {
       InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     }
     Console console = Console.ofProcess();
+    if (hasUndecodableArgument(args)) {
+      console.note(
+          "cannot decode an argument in this locale; set LC_ALL to an installed UTF-8 locale");
+      System.exit(ExitCode.WRONG_USAGE);
+    }
     // A server continues on Java's transport, and most commands need no native code.
     if (!nativeCode && (server || (args.length > 0 && COMPRESSORS.contains(args[0])))) {
       console.note(NativeLibraries.problem());
@@ -180,9 +185,15 @@ public final class Tally {
         .start();
   }
 
+  /** The JVM replaces the bytes that the locale's charset lacks, which would change a key. */
+  private static boolean hasUndecodableArgument(String[] args) {
+    return !"UTF-8".equals(System.getProperty("sun.jnu.encoding"))
+        && String.join("", args).contains("\uFFFD");
+  }
+
   /** Whether the arguments name a server role but do not start a server. */
-  private static boolean isRemove(String[] args) {
-    return args.length > 1 && args[1].equals("remove");
+  private static boolean hasSubcommand(String[] args) {
+    return args.length > 1 && !args[1].startsWith("-");
   }
 
   /**

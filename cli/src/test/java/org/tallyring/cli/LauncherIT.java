@@ -70,7 +70,7 @@ final class LauncherIT {
         .containsSubsequence("-XX:MaxInlineLevel", "-Xmx4g", "-XX:+ExitOnOutOfMemoryError")
         .doesNotContainPattern("-Xmx4g.*-Xmx");
     assertThat(launchShard("TALLY_JAVA_OPTS", "-Xmx2g"))
-        .startsWith("-Xmx2g -XX:+ExitOnOutOfMemoryError");
+        .contains(":stderr -Xmx2g -XX:+ExitOnOutOfMemoryError");
     assertThat(launchShard("TALLY_HEAP", "4"))
         .isEqualTo("tally: TALLY_HEAP: 4 (expected: a size such as 512m or 4g)\n");
   }

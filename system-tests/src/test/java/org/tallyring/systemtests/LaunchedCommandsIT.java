@@ -159,6 +159,40 @@ final class LaunchedCommandsIT {
     succeed("exec tally " + command.name() + " " + command.success());
   }
 
+  /** Cron, systemd and many containers have no locale, or one that is not installed. */
+  @Test
+  void anArgumentIsUtf8WithoutALocale() throws IOException {
+    assertThat(
+            succeed(
+                """
+                LC_ALL=C tally record café
+                env -u LC_ALL -u LC_CTYPE LANG=xx_XX.UTF-8 tally record café
+                LC_ALL=C.UTF-8 tally count café --output tsv
+                """))
+        .endsWith("café\t2\n");
+  }
+
+  @Test
+  void anArgumentThatJavaCannotDecodeIsRejected() throws IOException {
+    TallyProcess record =
+        start("LC_ALL=C ${JAVA_HOME:+$JAVA_HOME/bin/}java -jar program/tally.jar record thé");
+
+    assertThat(record.awaitExit(TIMEOUT)).isEqualTo(2);
+    assertThat(record.stderr()).contains("set LC_ALL to an installed UTF-8 locale");
+  }
+
+  /** The JVM also rejects a valid archive, for example if the heap is larger than 32 GB. */
+  @Test
+  void aRejectedClassDataArchiveIsSilentAndTheUsersLogIsNot() throws IOException {
+    TallyProcess version =
+        start(
+            "TALLY_HEAP=40g TALLY_JAVA_OPTS='-XX:+UseSerialGC -Xms16m -Xlog:gc:stderr:none' tally version");
+
+    assertThat(version.awaitExit(TIMEOUT)).isZero();
+    assertThat(version.stderr().lines().filter(line -> !line.startsWith("GC(")))
+        .containsExactly("Using Serial");
+  }
+
   /** Returns the standard output of a script. */
   private static String succeed(String script) throws IOException {
     TallyProcess process = start(script);
