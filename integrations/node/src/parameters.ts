@@ -14,9 +14,7 @@ type Parameters = Record<string, Scalar | Scalar[] | undefined>;
  * @throws TypeError for a value whose text would select something else, such as "[object Object]"
  */
 export function normalize(query: Query): Parameters {
-  // A server of 0.9.0 knows no allow_partial, and needs require_complete for a complete result.
-  const sent = query.allow_partial ? query : { ...query, allow_partial: undefined, require_complete: true };
-  const given = Object.entries(sent as object).filter(([, value]) => value !== undefined && value !== null);
+  const given = Object.entries(query as object).filter(([, value]) => value !== undefined && value !== null);
   return Object.fromEntries(
     given.map(([name, value]: [string, unknown]) => [
       name,

@@ -40,31 +40,20 @@ test("each method requests its route, with exact numbers", async (t) => {
   assert.deepEqual(
     server.requests.map(({ target, body }) => (body ? [target, body] : target)),
     [
-      `${metric}/counts?numbers=text&key=..%2Fa%20b%2Bc&require_complete=true`,
-      `${metric}/top-k?numbers=text&k=3&where=a%3D1&where=b%3D2&score=1*a%2B2*b&require_complete=true`,
-      `${metric}/ranks?numbers=text&at=1970-01-01T00%3A00%3A00.000Z&key=a&require_complete=true`,
-      `${metric}/ranking?numbers=text&require_complete=true`,
-      `${metric}/series?numbers=text&key=a&step=day&require_complete=true`,
-      `${metric}/total?numbers=text&by=country&require_complete=true`,
-      `${metric}/trending?numbers=text&require_complete=true`,
-      `${metric}/anomalies?numbers=text&key=a&min_score=5&require_complete=true`,
-      `${metric}/cohorts?numbers=text&require_complete=true`,
-      ["/v1/namespaces/default/query?numbers=text", { steps: ["a", "b"], require_complete: true }],
-      ["/v1/namespaces/default/query?numbers=text", { metric: "m", key: ["a", "b"], require_complete: true }],
+      `${metric}/counts?numbers=text&key=..%2Fa%20b%2Bc`,
+      `${metric}/top-k?numbers=text&k=3&where=a%3D1&where=b%3D2&score=1*a%2B2*b`,
+      `${metric}/ranks?numbers=text&at=1970-01-01T00%3A00%3A00.000Z&key=a`,
+      `${metric}/ranking?numbers=text`,
+      `${metric}/series?numbers=text&key=a&step=day`,
+      `${metric}/total?numbers=text&by=country`,
+      `${metric}/trending?numbers=text`,
+      `${metric}/anomalies?numbers=text&key=a&min_score=5`,
+      `${metric}/cohorts?numbers=text`,
+      ["/v1/namespaces/default/query?numbers=text", { steps: ["a", "b"] }],
+      ["/v1/namespaces/default/query?numbers=text", { metric: "m", key: ["a", "b"] }],
       ["/v1/namespaces", { metrics: ["m"], name: "shop" }],
       ["/v1/namespaces/default/metrics", { minimum: -5, name: "stock" }],
     ],
-  );
-});
-
-test("a query demands a complete result unless it allows a partial one", async (t) => {
-  const server = await fakeServer(t);
-  const { client } = connect(t, server);
-  await client.total("m", { allow_partial: false, require_complete: false });
-  await client.total("m", { allow_partial: true });
-  assert.deepEqual(
-    server.requests.map(({ target }) => target.split("?")[1]),
-    ["numbers=text&require_complete=true", "numbers=text&allow_partial=true"],
   );
 });
 
@@ -80,8 +69,8 @@ test("an empty list of keys ranks nothing, and a long one is sent in a body", as
   assert.deepEqual(
     server.requests.map(({ body }) => body),
     [
-      { metric: "m", key, by: "key", k: 1_000, require_complete: true },
-      { metric: "m", key, page_size: 100, require_complete: true },
+      { metric: "m", key, by: "key", k: 1_000 },
+      { metric: "m", key, page_size: 100 },
     ],
   );
 });
@@ -93,7 +82,7 @@ test("the ranks of any number of keys are one query", async (t) => {
   await client.ranks("m", ["a,b"], { ties: "equal" });
   assert.deepEqual(
     server.requests.map(({ body }) => body),
-    [{ metric: "m", ranks_of: ["a,b"], ties: "equal", require_complete: true }],
+    [{ metric: "m", ranks_of: ["a,b"], ties: "equal" }],
   );
 });
 
@@ -107,9 +96,9 @@ test("many excluded keys, and the rank of a label value, are general queries", a
   assert.deepEqual(
     server.requests.map(({ body }) => body),
     [
-      { metric: "m", except, by: "key", k: 10, require_complete: true },
-      { metric: "m", except, rank_of: "a", require_complete: true },
-      { metric: "m", by: "team", value: "gold", require_complete: true },
+      { metric: "m", except, by: "key", k: 10 },
+      { metric: "m", except, rank_of: "a" },
+      { metric: "m", by: "team", value: "gold" },
     ],
   );
 });
@@ -135,7 +124,7 @@ test("every long query is a general query with the defaults of its route", async
       { trending: true },
       { anomalies: true },
       { cohorts: true, step: "month" },
-    ].map((query) => ({ ...query, metric: "m", except, require_complete: true })),
+    ].map((query) => ({ ...query, metric: "m", except })),
   );
 });
 
@@ -158,8 +147,8 @@ test("a set is a list, and a value without a meaningful text is a TypeError", as
   assert.deepEqual(
     server.requests.map(({ target, body }) => body ?? target.split("?")[1]),
     [
-      "numbers=text&except=mal&except=a%2Cb&require_complete=true",
-      { metric: "m", ranks_of: ["bob"], require_complete: true },
+      "numbers=text&except=mal&except=a%2Cb",
+      { metric: "m", ranks_of: ["bob"] },
     ],
   );
 });

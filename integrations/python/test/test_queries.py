@@ -16,23 +16,7 @@ from tallyring import Client, TallyringError
 from tallyring._transport import Server
 
 
-def sent(fields):
-    """The fields of a query besides the demand for a complete result, which it must have."""
-    others = dict(fields)
-    assert others.pop("require_complete") in (True, "true")
-    return others
-
-
 class QueryTest(ClientTestCase):
-    def test_a_query_demands_a_complete_result_unless_it_allows_a_partial_one(self):
-        client = self.client()
-        client.total("m", allow_partial=False, require_complete=False)
-        client.total("m", allow_partial=True)
-        self.assertEqual(
-            [request.parameters for request in self.server.requests],
-            [{"require_complete": "true"}, {"allow_partial": "true"}],
-        )
-
     @mock.patch("tallyring._transport.backoff", lambda _: 0)
     def test_shed_queries_are_retried_only_within_a_budget(self):
         self.server.default = 429, {"reason": "OVERLOADED", "limit": "load"}
@@ -82,7 +66,7 @@ class QueryTest(ClientTestCase):
         prefix = len("/v1/namespaces/default/")
         self.assertEqual(
             [
-                (request.path[prefix:], sent(request.body or request.parameters))
+                (request.path[prefix:], request.body or request.parameters)
                 for request in self.server.requests
             ],
             [
@@ -108,7 +92,7 @@ class QueryTest(ClientTestCase):
         client.top_k(**query, k=None)
         client.ranking(**query, page_size=5)
         self.assertEqual(
-            [sent(request.body) for request in self.server.requests],
+            [request.body for request in self.server.requests],
             [query | {"by": "key", "k": 1000}, query | {"page_size": 5}],
         )
 
@@ -117,7 +101,7 @@ class QueryTest(ClientTestCase):
         self.assertEqual(asyncio.run(client.aio.ranks("m", []))["items"], [])
         client.ranks("m", ["a,b"], ties="equal")
         self.assertEqual(
-            [sent(request.body) for request in self.server.requests],
+            [request.body for request in self.server.requests],
             [{"metric": "m", "ranks_of": ["a,b"], "ties": "equal"}],
         )
 
@@ -130,12 +114,12 @@ class QueryTest(ClientTestCase):
         client.rank("m", "a", except_=many)
         requests = self.server.requests
         self.assertEqual(
-            [sent(request.parameters) for request in requests[:2]],
+            [request.parameters for request in requests[:2]],
             [{"except": "a,b"}, {"by": "team", "value": "gold"}],
         )
         query = {"metric": "m", "except": many}
         self.assertEqual(
-            [sent(request.body) for request in requests[2:]],
+            [request.body for request in requests[2:]],
             [query | {"by": "key"}, query | {"rank_of": "a"}],
         )
 
@@ -159,7 +143,7 @@ class QueryTest(ClientTestCase):
             {"cohorts": True, "step": "month"},
         ]
         self.assertEqual(
-            [sent(request.body) for request in self.server.requests],
+            [request.body for request in self.server.requests],
             [query | {"metric": "m", "except": many} for query in expected],
         )
 
@@ -171,7 +155,7 @@ class QueryTest(ClientTestCase):
             self.assertRaises(TypeError, client.top_k, "m", except_=keys)
             self.assertRaises(TypeError, client.query, except_=keys)
         self.assertEqual(
-            [sent(each.parameters) for each in self.server.requests], [{"except": "mal"}] * 3
+            [each.parameters for each in self.server.requests], [{"except": "mal"}] * 3
         )
 
     def test_json_of_a_proxy_is_no_result(self):
@@ -190,10 +174,7 @@ class QueryTest(ClientTestCase):
             [
                 ("/v1/namespaces", {"name": "shop", "metrics": metrics, "lateness": "5m"}),
                 ("/v1/namespaces/shop/metrics", {"name": "balance", "minimum": minimum}),
-                (
-                    "/v1/namespaces/shop/query",
-                    {"metric": "views", "key": ["a", "b"], "require_complete": True},
-                ),
+                ("/v1/namespaces/shop/query", {"metric": "views", "key": ["a", "b"]}),
             ],
         )
 

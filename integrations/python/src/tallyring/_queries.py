@@ -216,9 +216,6 @@ class Queries(ABC, Generic[R, D]):
 
 def _normalized(parameters: dict[str, Parameter]) -> dict[str, Parameter]:
     """Spells `except`, converts collections to lists, and drops absent parameters."""
-    if parameters.get("allow_partial") not in (True, "true"):
-        # A server of 0.9.0 knows no `allow_partial`, and needs this for a complete result.
-        parameters = parameters | {"allow_partial": None, "require_complete": True}
     return {
         "except" if name == "except_" else name: (
             [str(_scalar(name, each)) for each in value]

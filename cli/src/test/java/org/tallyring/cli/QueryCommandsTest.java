@@ -33,18 +33,18 @@ final class QueryCommandsTest {
   @ParameterizedTest
   @ValueSource(strings = {"top --except a", "rank a b", "total", "shards"})
   void aClusterBeforeThePreviousReleaseIsRejected(String command) {
-    cluster.version("0.8.0");
+    cluster.version("0.9.0");
 
     Shell.Outcome outcome = run(command);
 
     assertThat(outcome.out()).isEmpty();
-    assertThat(outcome.err()).contains("a release before 0.9.0. Upgrade its servers");
+    assertThat(outcome.err()).contains("a release before 0.10.0. Upgrade its servers");
   }
 
   @Test
-  void aQueryDemandsACompleteResultOfAnyServerUnlessItAllowsAPartialOne() {
+  void aQueryAllowsAPartialResultOnlyOnRequest() {
     run("top");
-    assertThat(cluster.queries().last().getRequireComplete()).isTrue();
+    assertThat(cluster.queries().last().getAllowPartial()).isFalse();
 
     run("top --allow-partial");
     assertThat(cluster.queries().last().getAllowPartial()).isTrue();
@@ -203,7 +203,7 @@ final class QueryCommandsTest {
     assertThat(query.getKeysList())
         .map(ByteString::toStringUtf8)
         .containsExactly("a", "c", "b", "a");
-    assertThat(query.getRequireComplete()).as("a missing range would show as 0").isTrue();
+    assertThat(query.getAllowPartial()).as("a missing range would show as 0").isFalse();
   }
 
   @Test

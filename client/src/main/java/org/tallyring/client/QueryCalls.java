@@ -11,9 +11,7 @@ final class QueryCalls {
   private final QueryRequest request;
 
   QueryCalls(String namespace, Query query) {
-    QueryRequest.Builder builder = query.toProto().toBuilder().setNamespace(namespace);
-    // A server of 0.9.0 returns a partial result without it.
-    request = builder.setRequireComplete(!builder.getAllowPartial()).build();
+    request = query.toProto().toBuilder().setNamespace(namespace).build();
   }
 
   ReadRequest<QueryResponse, QueryResult> once() {

@@ -42,8 +42,6 @@ public record TopK(Label label, List<Item> items, OptionalLong totalCount) {
             .setMetric(metric)
             .setWindow(window.toSelector())
             .setK(k)
-            // A server of 0.9.0 returns a partial result without it.
-            .setRequireComplete(true)
             .build();
     return ReadRequest.scanning(
         "top",

@@ -25,7 +25,7 @@ final class OutdatedClusterTest {
 
   @Test
   void theFirstQueryAndWriteFailAndNameTheUpgrade() {
-    cluster.version("0.8.0");
+    cluster.version("0.9.0");
     cluster.start();
     TallyringClient client =
         TallyringClient.builder()
@@ -38,8 +38,8 @@ final class OutdatedClusterTest {
     loop.advance(Duration.ofSeconds(10));
     loop.advanceDuring(client::close);
 
-    assertThatThrownBy(query::join).hasMessageContaining("before 0.9.0. Upgrade its servers");
-    assertThatThrownBy(write::join).hasMessageContaining("before 0.9.0. Upgrade its servers");
+    assertThatThrownBy(query::join).hasMessageContaining("before 0.10.0. Upgrade its servers");
+    assertThatThrownBy(write::join).hasMessageContaining("before 0.10.0. Upgrade its servers");
     assertThat(cluster.rows()).isEmpty();
   }
 }

@@ -57,8 +57,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
   public CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
     return calls.toAny(
         CounterServiceGrpc.getGetCountsMethod(),
-        // A shard of 0.9.0 returns a partial result without it.
-        request.getAllowPartial() ? request : request.toBuilder().setRequireComplete(true).build(),
+        request,
         UnaryReply.timeout(),
         Retry.SAFE,
         request.getKeysCount() == 1

@@ -96,7 +96,6 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                       : scans.cache().rangeCount()),
               after.toBuilder()
                   .setPinId(found.pinId())
-                  .setPinnedGroups(!plan.isOneRanking())
                   .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
                   .build());
         });

@@ -35,16 +35,16 @@ final class ClusterTopologyTest {
   void rejectsAClusterOnlyIfNoShardIsOfASupportedRelease() {
     cluster.start(0);
     cluster.start(1);
-    cluster.version("0.8.0");
+    cluster.version("0.9.0");
     Topology.Builder topology = cluster.message().toBuilder();
     cluster.close();
-    assertRejected(topology.build(), "a release before 0.9.0");
+    assertRejected(topology.build(), "a release before 0.10.0");
 
-    for (String supported : List.of("0.9.0", "0.10.0-SNAPSHOT", "1.0.0", "")) {
+    for (String supported : List.of("0.10.0", "0.11.0-SNAPSHOT", "1.0.0", "")) {
       topology.getShardsBuilder(1).setVersion(supported);
       assertThat(ClusterTopology.of(topology.build()).shards()).hasSize(2);
     }
-    assertRejected(topology.clearClusterId().build(), "a release before 0.9.0");
+    assertRejected(topology.clearClusterId().build(), "a release before 0.10.0");
   }
 
   @Test

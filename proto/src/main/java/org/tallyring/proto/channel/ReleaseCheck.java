@@ -10,8 +10,8 @@ import org.tallyring.proto.v1.Topology;
  */
 public final class ReleaseCheck {
 
-  private static final String OLDEST_SUPPORTED = "0.9.0";
-  private static final Pattern OLDER = Pattern.compile("0\\.[0-8]\\..*");
+  private static final String OLDEST_SUPPORTED = "0.10.0";
+  private static final Pattern OLDER = Pattern.compile("0\\.[0-9]\\..*");
 
   private ReleaseCheck() {}
 

@@ -135,8 +135,7 @@ final class QueryParameters {
         .setZeros(flag("zeros"))
         .setCohorts(flag("cohorts"))
         .setAllowPartial(flag("allow_partial"))
-        // A server of 0.9.0 returns a partial result without it.
-        .setRequireComplete(flag("require_complete") || !flag("allow_partial"));
+        .setRequireComplete(flag("require_complete"));
   }
 
   private void where(String text) {

@@ -113,10 +113,7 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
   private void flush() {
     if (!outbound.isEmpty() && !ended && !responses.isCancelled()) {
       responses.onNext(
-          outbound.get(0).toBuilder()
-              .setTakesTogether(true)
-              .addAllTogether(outbound.subList(1, outbound.size()))
-              .build());
+          outbound.get(0).toBuilder().addAllTogether(outbound.subList(1, outbound.size())).build());
     }
     outbound.clear();
     outboundBytes = 0;

@@ -58,8 +58,8 @@ final class DiagnosisTest {
               .setAddress(id + ":7071")
               .setBookieId("disk-" + id)
               .setVoter(!id.equals("d"))
-              .setVersion("0.9.0")
-              .setStorageFormat(9)
+              .setVersion("0.10.0")
+              .setStorageFormat(10)
               .setStoredReplicas(StoredReplicas.newBuilder().putByRange(0, 3)));
       bookies.add(
           Bookie.newBuilder().setId("disk-" + id).setState(BookieState.BOOKIE_STATE_WRITABLE));
@@ -271,14 +271,14 @@ final class DiagnosisTest {
 
   @Test
   void anOldReleaseIsAProblemOnlyAfterTheFormatHasChanged() {
-    members.forEach(member -> member.setStorageFormat(10).setVersion("0.10.0"));
-    members.get(1).setStorageFormat(9).setVersion("0.9.0");
+    members.forEach(member -> member.setStorageFormat(11).setVersion("0.11.0"));
+    members.get(1).setStorageFormat(10).setVersion("0.10.0");
     assertStatus("healthy", "abcd", "MIXED_VERSIONS[]", "POINT_OF_NO_RETURN[b]");
 
     maintenance.addHoldingShards("a");
     assertStatus("healthy", "abcd", "MIXED_VERSIONS[]", "FORMAT_HELD[a]");
 
-    maintenance.clearHoldingShards().setStorageFormat(10);
+    maintenance.clearHoldingShards().setStorageFormat(11);
     assertStatus("degraded", "", "RELEASE_TOO_OLD[b]", "REBALANCING[]", "MIXED_VERSIONS[]");
   }
 }

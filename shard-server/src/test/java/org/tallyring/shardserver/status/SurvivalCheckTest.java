@@ -145,7 +145,7 @@ final class SurvivalCheckTest {
           .setZone(zones.get(id))
           .setBookieId(id)
           .setVoter(voters.contains(id) && !separateVoters)
-          .setStorageFormat(9)
+          .setStorageFormat(10)
           .setStoredReplicas(counted)
           .build();
     }
@@ -184,7 +184,7 @@ final class SurvivalCheckTest {
                   .toList(),
               NamespaceCatalog.EMPTY,
               live,
-              Maintenance.newBuilder().setStorageFormat(9).setReplicas(replicas).build());
+              Maintenance.newBuilder().setStorageFormat(10).setReplicas(replicas).build());
       GetStatusResponse report =
           GetStatusResponse.newBuilder()
               .addNodes(NodeStatus.newBuilder().setHeapBytes(heapPercent).setHeapLimitBytes(100))

@@ -14,10 +14,10 @@ import org.tallyring.testkit.Waits;
 /** Builds the release from which a rolling upgrade must work, from the git history. */
 public final class PreviousRelease {
 
-  public static final String VERSION = "0.9.0";
-  public static final int STORAGE_FORMAT = 9;
+  public static final String VERSION = "0.10.0";
+  public static final int STORAGE_FORMAT = 10;
 
-  private static final String COMMIT = "ddc66484e8bfeb2e0e43099b33eba9fea8bc2a59";
+  private static final String COMMIT = "daf73a9c54f4093332befca3c579497e5f96efa3";
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(6);
 
   /** The program is moved last, so that an interrupted build is not reused. */

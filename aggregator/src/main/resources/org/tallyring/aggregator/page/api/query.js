@@ -16,9 +16,8 @@ const DOWNLOAD_TIMEOUT_MILLIS = 600_000;
 const withoutEmpty = (parameters) => Object.fromEntries(
   Object.entries(parameters).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value)));
 
-// A proxy may pass the request to a server of 0.9.0, whose results can lack ranges by default.
 export const query = (namespace, parameters, signal) =>
-  request(`${namespacePath(namespace, "query")}?numbers=text`, { body: { ...withoutEmpty(parameters), require_complete: true }, signal });
+  request(`${namespacePath(namespace, "query")}?numbers=text`, { body: withoutEmpty(parameters), signal });
 
 export const querySpreadsheet = (namespace, parameters) => send(`${namespacePath(namespace, "query")}?format=csv&spreadsheet=true`,
   { body: withoutEmpty(parameters), timeoutMillis: DOWNLOAD_TIMEOUT_MILLIS });

@@ -12,7 +12,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -36,8 +35,6 @@ public final class Archive {
 
   /** Releases up to 0.9.0 must reject such a commit, or they would replay the deleted keys. */
   private static final int VERSION_WITH_HASHES = 2;
-
-  static final int STORAGE_FORMAT_WITH_HASHES = 10;
 
   // The kinds of changes.
   static final String DELETE_KEYS = "delete_keys";
@@ -190,17 +187,11 @@ public final class Archive {
 
   /**
    * Stores the next commit with its file, if it has one, and then clears that step from the state.
-   *
-   * @param storageFormat queries the cluster's format. While that is held, 0.9.0 must read the
-   *     commit
    */
-  void commit(
-      ArchiveCommit.Builder state, @Nullable EventFileWriter file, IntSupplier storageFormat)
-      throws IOException {
+  void commit(ArchiveCommit.Builder state, @Nullable EventFileWriter file) throws IOException {
     long number = state.getNumber() + 1;
     boolean hidesKeys =
-        state.getChangesList().stream().anyMatch(change -> change.getKind().equals(DELETE_KEYS))
-            && storageFormat.getAsInt() >= STORAGE_FORMAT_WITH_HASHES;
+        state.getChangesList().stream().anyMatch(change -> change.getKind().equals(DELETE_KEYS));
     state.setVersion(hidesKeys ? VERSION_WITH_HASHES : VERSION).clearDeletionsFile();
     state.setNumber(number).clearFile().clearPendingFile().clearRows();
     state.setSummary(file == null ? RowSummary.getDefaultInstance() : file.summary());

@@ -25,8 +25,6 @@ import org.tallyring.proto.recording.CountedRow;
 import org.tallyring.proto.recording.SourceOrigins;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CountedChange;
-import org.tallyring.proto.v1.GetStatusRequest;
-import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.HoldJournalRequest;
 import org.tallyring.proto.v1.HoldJournalResponse;
 import org.tallyring.proto.v1.JournalCursor;
@@ -394,19 +392,10 @@ final class ArchiveWriter {
     state.setNamespace(current);
   }
 
-  /** An unknown format must not leave a deleted key in a commit. */
-  private int storageFormat() {
-    GetStatusResponse status =
-        cluster.call(admin -> admin.getStatus(GetStatusRequest.getDefaultInstance()));
-    return status.hasStorageFormat()
-        ? status.getStorageFormat()
-        : Archive.STORAGE_FORMAT_WITH_HASHES;
-  }
-
   private void store() throws IOException {
     noteUid(state.getNamespace().getUid());
     List<String> gaps = ArchiveHistory.gaps(state.getChangesList());
-    archive.commit(state, file, this::storageFormat);
+    archive.commit(state, file);
     gaps.forEach(listener::note);
     if (file != null) {
       listener.wrote(state.getFile(), state.getRows());

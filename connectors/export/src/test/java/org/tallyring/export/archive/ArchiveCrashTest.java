@@ -29,8 +29,6 @@ import org.tallyring.proto.internal.v1.ArchiveCommit;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
-import org.tallyring.proto.v1.GetStatusRequest;
-import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.HoldJournalRequest;
@@ -156,12 +154,6 @@ final class ArchiveCrashTest {
         GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> call) {
       var namespace = NamespaceDefinition.newBuilder().setName("shop");
       respond(call, GetNamespaceResponse.newBuilder().setNamespace(namespace).build());
-    }
-
-    @Override
-    public void getStatus(GetStatusRequest request, StreamObserver<GetStatusResponse> call) {
-      int format = Archive.STORAGE_FORMAT_WITH_HASHES;
-      respond(call, GetStatusResponse.newBuilder().setStorageFormat(format).build());
     }
 
     @Override

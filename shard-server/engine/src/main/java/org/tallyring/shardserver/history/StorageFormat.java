@@ -10,10 +10,10 @@ public final class StorageFormat {
   public static final int INITIAL = 2;
 
   /** The format of the previous release, and so that of a hold and of a backup. */
-  public static final int OLDEST_WRITTEN = 9;
+  public static final int OLDEST_WRITTEN = 10;
 
   /** The newest format that this release reads. */
-  public static final int LATEST = 10;
+  public static final int LATEST = 11;
 
   private StorageFormat() {}
 }
