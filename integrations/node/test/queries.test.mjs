@@ -146,10 +146,7 @@ test("a set is a list, and a value without a meaningful text is a TypeError", as
   }
   assert.deepEqual(
     server.requests.map(({ target, body }) => body ?? target.split("?")[1]),
-    [
-      "numbers=text&except=mal&except=a%2Cb",
-      { metric: "m", ranks_of: ["bob"] },
-    ],
+    ["numbers=text&except=mal&except=a%2Cb", { metric: "m", ranks_of: ["bob"] }],
   );
 });
 
