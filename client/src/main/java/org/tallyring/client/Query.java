@@ -344,7 +344,10 @@ public final class Query {
         .anomalies();
   }
 
-  /** Omits ranges that do not respond, instead of retrying. See {@link Label#isComplete}. */
+  /**
+   * Omits ranges that do not respond, instead of retrying, and increments whose label values are
+   * {@linkplain QueryResult#unknown unknown}, instead of failing. See {@link Label#isComplete}.
+   */
   public Query allowPartial() {
     return with(request.toBuilder().setAllowPartial(true).clearRequireComplete());
   }

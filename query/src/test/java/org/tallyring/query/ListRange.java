@@ -7,6 +7,7 @@ import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.RangeCounts;
 import org.tallyring.query.scan.RangeKeys;
@@ -91,6 +92,16 @@ final class ListRange implements RangeCounts {
     @Override
     public String value(int combination, String label) {
       return COUNTRIES.get(combination);
+    }
+
+    @Override
+    public boolean rejectsUnknownValues(Filter filter) {
+      return false;
+    }
+
+    @Override
+    public boolean rejectsUnlabelled(Filter filter) {
+      return false;
     }
 
     @Override

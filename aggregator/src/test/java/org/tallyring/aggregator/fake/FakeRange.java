@@ -19,6 +19,7 @@ import org.tallyring.proto.internal.v1.LateCorrections;
 import org.tallyring.proto.internal.v1.RangeRanking;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.query.scan.MetricCells;
@@ -268,6 +269,17 @@ final class FakeRange {
     @Override
     public String value(int combination, String label) {
       throw new AssertionError("there are no combinations");
+    }
+
+    @Override
+    public boolean rejectsUnknownValues(Filter filter) {
+      return false;
+    }
+
+    @Override
+    public boolean rejectsUnlabelled(Filter filter) {
+      // No count has labels here, and tests filter them all the same.
+      return true;
     }
 
     @Override

@@ -125,7 +125,8 @@ record ParameterHelp(String valueLabel, String description) {
                   + ". Default: the same hour in up to 4 earlier weeks or days, or 24 if those have no counts.");
       case "allow_partial" ->
           new ParameterHelp(
-              "", "If ranges are missing, print the result of the others, and exit with 1.");
+              "",
+              "If ranges are missing, print the result of the others, and exit with 1. Also accept a result that may lack increments over the cardinality limit of a label.");
       case "require_complete" ->
           new ParameterHelp(
               "", "Wait for missing ranges, and fail if they stay missing. This is the default.");

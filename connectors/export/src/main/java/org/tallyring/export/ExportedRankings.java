@@ -294,8 +294,26 @@ final class ExportedRankings {
             .setWindow(selector(window))
             .addAllWhere(where)
             .setRankKeys(true)
-            .setRequireComplete(true)
             .build();
+    try {
+      return send(request);
+    } catch (ConnectorException failure) {
+      if (Errors.reasonOf(failure) != ErrorReason.ERROR_REASON_LABEL_LIMIT) {
+        throw failure;
+      }
+      // The export writes what has labels, and reports the rest. It must not lack a range, though.
+      QueryResponse partial = send(request.toBuilder().setAllowPartial(true).build());
+      if (partial.getLabel().getRangesIncluded() < partial.getLabel().getRangesTotal()) {
+        throw ConnectorException.failed(
+            "some ranges are unavailable, so "
+                + window.name()
+                + " was not exported. Run the export again");
+      }
+      return partial;
+    }
+  }
+
+  private QueryResponse send(QueryRequest request) {
     return connection.callWithin(
         retryTimeout,
         QueryServiceGrpc.newBlockingStub(connection.channel()),

@@ -159,8 +159,9 @@ public final class FilterText {
 
   /** Whether a label value passes a filter. */
   public static boolean accepts(Filter filter, String value) {
-    return filter.getValuesList().contains(value)
-        == (filter.getOperator() == Filter.Operator.OPERATOR_IN);
+    return !value.equals(LabelRules.UNKNOWN)
+        && filter.getValuesList().contains(value)
+            == (filter.getOperator() == Filter.Operator.OPERATOR_IN);
   }
 
   /** The filter of a released condition on a count. */

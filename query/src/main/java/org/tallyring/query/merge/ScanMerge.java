@@ -68,6 +68,7 @@ public final class ScanMerge {
         .setRevision(merged.getRevision() + part.getRevision())
         .setQuality(Qualities.worse(merged.getQuality(), part.getQuality()))
         .setUnknown(merged.getUnknown() + part.getUnknown())
+        .setLacksMatches(merged.getLacksMatches() || part.getLacksMatches())
         .setUnknownBound(LongMath.saturatedAdd(merged.getUnknownBound(), part.getUnknownBound()));
     if (part.hasPreviousStartMillis()
         && (!merged.hasPreviousStartMillis()

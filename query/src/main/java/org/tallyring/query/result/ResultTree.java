@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
+import io.grpc.Status;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -12,14 +13,16 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.ScanPlan;
-import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.proto.v1.Window;
@@ -61,10 +64,14 @@ public final class ResultTree {
    * The response.
    *
    * @param cursor where a page starts; the default instance if the query has no pages
-   * @throws io.grpc.StatusRuntimeException COUNT_OVERFLOW or QUERY_LIMIT
+   * @throws io.grpc.StatusRuntimeException COUNT_OVERFLOW, LABEL_LIMIT or QUERY_LIMIT
    */
   public static QueryResponse build(
       QueryPlan plan, PeriodResult present, @Nullable PeriodResult earlier, PageCursor cursor) {
+    requireLabelValues(plan, present.scan());
+    if (earlier != null) {
+      requireLabelValues(plan, earlier.scan());
+    }
     ResultTree tree = new ResultTree(plan, present, earlier, cursor);
     QueryResponse.Builder response =
         header(plan, present.label())
@@ -112,6 +119,19 @@ public final class ResultTree {
               .formatted(plan.request().getRankOf().toStringUtf8()));
     }
     return response.setTotal(root).build();
+  }
+
+  /** A breakdown reports what it lacks next to its rows. A selected value would just look small. */
+  static void requireLabelValues(QueryPlan plan, ScanResponse scan) {
+    boolean lacking =
+        scan.getLacksMatches()
+            || (RequestChecks.hasRankOfValue(plan.request()) && scan.getUnknownBound() > 0);
+    if (lacking && !RequestChecks.allowsPartial(plan.request())) {
+      throw Errors.of(
+          Status.Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_LABEL_LIMIT,
+          "the result may lack increments that were recorded while a label had too many values. Query another time or label, or set allow_partial=true (--allow-partial).");
+    }
   }
 
   /** The zone of a response has only the offsets of its window, and a baseline starts earlier. */
@@ -209,7 +229,7 @@ public final class ResultTree {
     ranked =
         all.stream()
             .filter(value -> !cursor.hasLast() || order.compare(value, cursor.getLast()) > 0)
-            .limit(plan.scan().getRankKeys() ? Limits.RANKED_KEYS : plan.k())
+            .limit(plan.scan().getRankKeys() ? all.size() : plan.k())
             .toList();
     parent.setTiesOmitted(!plan.scan().getRankKeys() && OmittedTies.exist(plan, all));
     long[] ranks = KeyRows.ranks(plan, ranked, cursor);

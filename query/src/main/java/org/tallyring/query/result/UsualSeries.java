@@ -93,6 +93,7 @@ public final class UsualSeries {
    * @param history the result of {@link #historyScan}
    */
   public QueryResponse addTo(QueryResponse response, ScanResponse history) {
+    ResultTree.requireLabelValues(plan, history);
     Map<Long, Long> counts = new HashMap<>();
     long[] sums = Slices.sums(history, earlier.size());
     IntStream.range(0, sums.length).forEach(i -> counts.put(earlier.get(i).startMillis(), sums[i]));

@@ -1,5 +1,6 @@
 package org.tallyring.query.scan;
 
+import com.google.common.math.LongMath;
 import com.google.common.primitives.ImmutableIntArray;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
@@ -20,6 +22,7 @@ import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
+import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.Interval;
 
 /** Reads one column of a scan, and applies its label filters and the scan's key filters. */
@@ -29,6 +32,15 @@ final class ColumnReader {
   private static final String UNSPLIT = "";
 
   private static final int EXCLUDED = -1;
+
+  /** The group of cells with an unknown value that the grouping needs, or that a filter rejects. */
+  private static final int UNKNOWN = 0;
+
+  /** The group of cells with an unknown value that may have passed the filters. */
+  private static final int UNDECIDED = 1;
+
+  /** The first group that has a value. */
+  private static final int FIRST_VALUE = 2;
 
   private final Scan scan;
   private final ScanColumn column;
@@ -41,12 +53,18 @@ final class ColumnReader {
   /** The routes of combinations, by the label that splits them. */
   private final Map<String, Routes> routes = new HashMap<>();
 
-  private @Nullable Long unknown;
+  /** What the labelled counts lack of the whole period. Null until labels have been read. */
+  private @Nullable Gap unlabelled;
 
-  /** Whether the value of some key was recorded without its label values. */
-  private boolean lacksValues;
+  private Gap unknown = Gap.NONE;
+  private Gap undecided = Gap.NONE;
 
-  /** The group of each combination, and the value of each group. */
+  /** Increments that are in no group: their count, or for values whether there are any. */
+  private record Gap(long count, boolean hasValues) {
+    static final Gap NONE = new Gap(0, false);
+  }
+
+  /** The group of each combination, and the values from {@link #FIRST_VALUE} on. */
   private record Routes(ImmutableIntArray groups, List<String> values) {}
 
   /**
@@ -120,9 +138,10 @@ final class ColumnReader {
   Map<String, GroupColumn> split(BucketSet groupTime, String by, GroupColumn.Mode mode) {
     BucketSet time = baseline == null ? groupTime : baseline;
     Routes route = routes.computeIfAbsent(by, this::route);
-    GroupColumn[] groups = new GroupColumn[route.values().size()];
+    GroupColumn[] groups = new GroupColumn[FIRST_VALUE + route.values().size()];
     Arrays.setAll(groups, group -> emptyColumn(mode));
-    boolean measures = unknown == null && groupTime.equals(scan.period());
+    boolean ofPeriod = groupTime.equals(scan.period());
+    boolean measures = ofPeriod && unlabelled == null;
     GroupColumn labelled =
         measures ? emptyColumn(hasValues() ? GroupColumn.Mode.DENSE : GroupColumn.Mode.SUM) : null;
     MetricCells.Grain grain =
@@ -132,15 +151,22 @@ final class ColumnReader {
     visit(time, grain, null, new Router(groups, route.groups().toArray(), labelled));
     if (labelled != null) {
       GroupColumn all = unlabelled(time, labelled.mode());
-      unknown = hasValues() ? 0 : difference(all, labelled);
-      lacksValues = hasValues() && differ(all.byKey(), labelled.byKey());
+      unlabelled =
+          hasValues()
+              ? new Gap(0, differ(all.byKey(), labelled.byKey()))
+              : new Gap(countOf(all) - countOf(labelled), false);
+    }
+    if (ofPeriod) {
+      // A grouping is read after the root, and its gaps include those of the root.
+      unknown = gap(groups[UNKNOWN]);
+      undecided = gap(groups[UNDECIDED]);
     }
     Map<String, GroupColumn> byValue = new HashMap<>();
-    for (int group = 0; group < groups.length; group++) {
+    for (int group = FIRST_VALUE; group < groups.length; group++) {
       // Counts that cancel each other leave no cell. Named keys reach only some ranges and their
       // values.
       if (!groups[group].isEmpty() || (scan.plan().getZeros() && scan.plan().getKeysCount() == 0)) {
-        byValue.put(route.values().get(group), groups[group]);
+        byValue.put(route.values().get(group - FIRST_VALUE), groups[group]);
       }
     }
     return byValue;
@@ -151,12 +177,14 @@ final class ColumnReader {
         .anyMatch(slot -> values.applyAsLong(slot) != others.applyAsLong(slot));
   }
 
-  private static long difference(GroupColumn all, GroupColumn part) {
-    Sum whole = all.sum(slot -> true);
-    Sum known = part.sum(slot -> true);
-    // The sums may have overflowed, but their difference is still correct.
-    return Aggregate.valueOf(whole).orElse(whole.getCount())
-        - Aggregate.valueOf(known).orElse(known.getCount());
+  private Gap gap(GroupColumn group) {
+    return hasValues() ? new Gap(0, !group.isEmpty()) : new Gap(countOf(group), false);
+  }
+
+  /** The sum modulo 2^64, so that the difference of two is correct even if they overflow. */
+  private static long countOf(GroupColumn group) {
+    Sum sum = group.sum(slot -> true);
+    return Aggregate.valueOf(sum).orElse(sum.getCount());
   }
 
   private Routes route(String by) {
@@ -164,20 +192,33 @@ final class ColumnReader {
     int[] groups = new int[cells == null ? 0 : cells.combinations()];
     Map<String, Integer> values = new LinkedHashMap<>();
     for (int combination = 0; cells != null && combination < groups.length; combination++) {
-      boolean accepted = true;
-      for (Filter filter : column.getFiltersList()) {
-        accepted &= FilterText.accepts(filter, cells.value(combination, filter.getName()));
-      }
-      groups[combination] =
-          accepted
-              ? values.computeIfAbsent(group(cells, combination, names), added -> values.size())
-              : EXCLUDED;
+      groups[combination] = route(cells, combination, names, values);
     }
     return new Routes(ImmutableIntArray.copyOf(groups), List.copyOf(values.keySet()));
   }
 
-  private static String group(MetricCells cells, int combination, List<String> labels) {
-    return LabelGroups.group(labels.stream().map(label -> cells.value(combination, label)));
+  /** The group of a combination. A new group is added to {@code groups}. */
+  private int route(
+      MetricCells cells, int combination, List<String> by, Map<String, Integer> groups) {
+    boolean known = true;
+    boolean rejected = false;
+    for (Filter filter : column.getFiltersList()) {
+      String value = cells.value(combination, filter.getName());
+      if (value.equals(LabelRules.UNKNOWN)) {
+        known = false;
+        rejected |= cells.rejectsUnknownValues(filter);
+      } else if (!FilterText.accepts(filter, value)) {
+        return EXCLUDED;
+      }
+    }
+    if (!known) {
+      return rejected ? UNKNOWN : UNDECIDED;
+    }
+    List<String> values = by.stream().map(label -> cells.value(combination, label)).toList();
+    return values.contains(LabelRules.UNKNOWN)
+        ? UNKNOWN
+        : groups.computeIfAbsent(
+            LabelGroups.group(values.stream()), added -> FIRST_VALUE + groups.size());
   }
 
   /**
@@ -209,9 +250,9 @@ final class ColumnReader {
     time.subtracted().forEach(interval -> cells.visit(interval, grain, router));
   }
 
-  /** The count over the whole period that has no label values; 0 if labels were not read. */
+  /** The count over the whole period that lacks a needed label value; 0 if labels were not read. */
   long unknown() {
-    return unknown == null ? 0 : unknown;
+    return unlabelled == null ? 0 : unlabelled.count + unknown.count + undecided.count;
   }
 
   /** A bound on the error that counts without label values cause. */
@@ -219,7 +260,21 @@ final class ColumnReader {
     if (Sampling.isDigitMetric(column.getMetric())) {
       return 0;
     }
-    return lacksValues ? Long.MAX_VALUE : bound(unknown());
+    return unlabelled == null
+        ? 0
+        : Stream.of(unlabelled, unknown, undecided)
+            .mapToLong(gap -> gap.hasValues ? Long.MAX_VALUE : bound(gap.count))
+            .reduce(0, LongMath::saturatedAdd);
+  }
+
+  /** Whether increments that may have passed the label filters are missing. */
+  boolean lacksMatches() {
+    if (cells == null || column.getFiltersCount() == 0 || unknownBound() == 0) {
+      return false;
+    }
+    return !undecided.equals(Gap.NONE)
+        || (!Gap.NONE.equals(unlabelled)
+            && column.getFiltersList().stream().noneMatch(cells::rejectsUnlabelled));
   }
 
   static long bound(long unknown) {

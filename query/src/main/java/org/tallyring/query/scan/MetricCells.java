@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.IntToLongFunction;
 import org.tallyring.proto.internal.v1.CountQuality;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.topology.window.Interval;
 
 /**
@@ -55,6 +56,12 @@ public interface MetricCells {
 
   /** The value of a label in a combination, which is "none" if there is none. */
   String value(int combination, String label);
+
+  /** Whether a filter of the plan is certain to reject the values that were stored as unknown. */
+  boolean rejectsUnknownValues(Filter filter);
+
+  /** Whether a filter of the plan is certain to reject the increments that lost all labels. */
+  boolean rejectsUnlabelled(Filter filter);
 
   /** Visits the cells of an interval. Not for heavy hitters. */
   void visit(Interval interval, Grain grain, Visitor visitor);

@@ -262,6 +262,7 @@ public final class RangeScan {
                     CountQuality.newBuilder().setMaxError(scorer.maxError(qualities)).build(),
                     Qualities::worse))
         .setUnknown(readers.get(0).unknown())
+        .setLacksMatches(readers.stream().anyMatch(ColumnReader::lacksMatches))
         .setUnknownBound(readers.stream().mapToLong(ColumnReader::unknownBound).max().orElse(0));
     MetricCells metric = counts.metric(plan.getColumns(0).getMetric());
     if (metric != null) {

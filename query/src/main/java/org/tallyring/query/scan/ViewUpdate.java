@@ -23,14 +23,17 @@ public final class ViewUpdate {
   private final IntObjectHashMap<ValueChoice> values = new IntObjectHashMap<>();
   private long order;
   private long unknown;
+  private boolean lacksMatches;
 
-  /** Starts an update. Each key of the view must still have its slot in {@code keys}. */
+  /**
+   * Starts an update of a view that {@linkplain RankedView#hasAllLabels has all labels}. Each key
+   * of the view must still have its slot in {@code keys}.
+   */
   public ViewUpdate(RankedView view, RangeKeys keys) {
     this.view = view;
     this.keys = keys;
     rule = view.ranking.plan().getColumns(0).getRule();
     deltas = new SlotSums(keys.size());
-    unknown = view.summary().getUnknown();
   }
 
   private boolean hasValues() {
@@ -49,11 +52,6 @@ public final class ViewUpdate {
     values.get(slot).offer(amount, timeMillis, ++order);
   }
 
-  /** Adds an increment that was recorded without its label values. */
-  public void addUnknown(long amount) {
-    unknown += amount;
-  }
-
   /**
    * Adds the counts of buckets that enter the span, or with a sign of -1 subtracts those that
    * leave.
@@ -64,6 +62,7 @@ public final class ViewUpdate {
       deltas.add(rows.slots[row], sign * rows.values[row]);
     }
     unknown += sign * buckets.summary().getUnknown();
+    lacksMatches |= buckets.summary().getLacksMatches();
   }
 
   /** The new row of one key; empty if it is not ranked. */
@@ -88,6 +87,7 @@ public final class ViewUpdate {
             .setRevision(revision)
             .setUnknown(unknown)
             .setUnknownBound(ColumnReader.bound(unknown))
+            .setLacksMatches(lacksMatches)
             .clearPreviousStartMillis();
     previousStartMillis.ifPresent(summary::setPreviousStartMillis);
     summary.getGroupsBuilder(0).setKeys(ranking.size()).setSums(0, total);

@@ -61,6 +61,7 @@ public final class ShardServer implements AutoCloseable {
 
   private final ShardServerSettings settings;
   private final Coordination coordination;
+  private final ShardClock clock;
   private final GrpcPeers peers;
   private final AdmissionControl admission;
   private final Shard shard;
@@ -80,6 +81,7 @@ public final class ShardServer implements AutoCloseable {
       MeterRegistry registry) {
     this.settings = settings;
     this.coordination = coordination;
+    this.clock = clock;
     this.peers =
         new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
     var environment = new SystemEnvironment(clock);
@@ -298,6 +300,7 @@ public final class ShardServer implements AutoCloseable {
         .ifPresent(status::addProblems);
     shard.clockMonitor().report(shard.ranges().all(), status);
     shard.ranges().openFailure().map(Problem.RANGE_CANNOT_OPEN::of).ifPresent(status::addProblems);
+    status.addAllProblems(LabelProblems.of(shard.ranges().all(), clock.millis()));
     if (!shard.isConnected()) {
       status.addProblems(
           Problem.NO_SESSION.of("disconnected from ZooKeeper, so it cannot take over ranges"));

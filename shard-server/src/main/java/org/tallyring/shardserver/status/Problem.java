@@ -68,6 +68,9 @@ public enum Problem {
       Severity.WARNING,
       "Restart it or run tally drain SHARD --cancel to give it ranges again, or stop and remove it"),
   RELEASE_TOO_OLD(Severity.WARNING, "Stop it now, and upgrade it"),
+  LABEL_LIMIT(
+      Severity.WARNING,
+      "Send fewer different values for that label, or make them part of the key; see docs/reference/labels.md"),
   ARCHIVE_LAGS(
       Severity.WARNING,
       "Run `tally export --events` again, with --skip-gap after a gap. Add --retain 0s to end the archive"),

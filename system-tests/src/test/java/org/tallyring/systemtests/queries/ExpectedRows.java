@@ -35,11 +35,11 @@ final class ExpectedRows {
 
   /** Adds the rows of the label values, and returns the sum of their counts. */
   long addLabelRows(Map<String, Object> fields) {
-    boolean allByDefault = query.ranksKeys() || query.is("total") || !query.key().isEmpty();
+    boolean allByDefault = query.is("total") || !query.key().isEmpty();
     int limit =
-        query.is("ranking") || query.ranksKeys()
-            ? 1_000
-            : query.number("k", allByDefault ? 1_000 : 10);
+        query.ranksKeys()
+            ? Integer.MAX_VALUE
+            : query.is("ranking") ? 1_000 : query.number("k", allByDefault ? 1_000 : 10);
     // Released breakdowns have no ranks.
     boolean ranks =
         !Set.of("top", "total", "count").contains(query.command())

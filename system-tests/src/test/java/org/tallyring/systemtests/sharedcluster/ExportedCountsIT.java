@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.docs.Scenes;
@@ -103,36 +102,6 @@ final class ExportedCountsIT {
         .tally()
         .succeed("ranking --output tsv --namespace " + namespace + " " + options)
         .lines();
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "fixed_window, --where, page=last, a count of 5",
-    "fixed_window, --by, site, a count of 5",
-    "max, --where, page=last, values"
-  })
-  void everyRunReportsCountsBeyondTheLabelLimit(
-      String strategy, String option, String value, String missing) {
-    String namespace = "limit-" + strategy + option;
-    create(
-        namespace,
-        "`metrics`:[{`name`:`calls`,`strategy`:`" + strategy + "`,`labels`:[`page`,`site`]}]");
-    String event = "{`key`:`a`,`metric`:`calls`,`%s`:%d,`time`:`%s`,`labels`:{`page`:`%s`}}\n";
-    String amount = strategy.equals("max") ? "value" : "delta";
-    // The absence of a value counts towards the limit of 1,000.
-    record(
-        namespace,
-        IntStream.range(0, 999)
-            .mapToObj(i -> json(event, amount, 1, MARCH, i))
-            .collect(Collectors.joining()));
-    record(namespace, json(event, amount, 5, MARCH, "last"));
-
-    for (int run = 0; run < 2; run++) {
-      Tally.Outcome export = export(namespace, "--window day " + option + " " + value);
-
-      assertThat(export.exitCode()).as(export.stderr()).isEqualTo(3);
-      assertThat(export.stderr()).contains("day 2024-03-31T00:00:00Z of calls lacks " + missing);
-    }
   }
 
   @Test

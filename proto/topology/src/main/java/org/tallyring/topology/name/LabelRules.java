@@ -18,6 +18,12 @@ public final class LabelRules {
   /** The value under which increments without the label are counted. */
   public static final String NONE = "none";
 
+  /**
+   * The stored value of a label whose own value was over the cardinality limit. Its control
+   * character keeps it apart from all valid values.
+   */
+  public static final String UNKNOWN = "\032unknown";
+
   private LabelRules() {}
 
   /** Returns whether a value means that the label is absent. */

@@ -24,6 +24,7 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
+import org.tallyring.shardserver.engine.layer.LabelOverflow;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.range.NamespaceRestores;
@@ -473,5 +474,9 @@ public final class RangeEngine {
   /** The time of the applied entries, for reading. */
   public JournalTime time() {
     return state.time;
+  }
+
+  public @Nullable LabelOverflow lastLabelOverflow() {
+    return state.history.lastOverflow();
   }
 }

@@ -56,7 +56,9 @@ public enum Feature {
   /** The span of a quota excludes the retained hits that are dated after its time. */
   SPANS_UNTIL_NOW(10),
   /** A quota whose dates have not begun can be retried when they do. */
-  EARLY_QUOTA_DATES(10);
+  EARLY_QUOTA_DATES(10),
+  /** A label's first values are exempt from its daily limit, which affects no other label. */
+  SEPARATE_LABEL_LIMITS(11);
 
   private final int format;
 

@@ -355,32 +355,6 @@ class HistoryTest {
   }
 
   @Test
-  void theLabelValueLimitAppliesPerDay() {
-    FlushingEngine flushing = started(definition(1));
-    flushing.apply(
-        Rows.entry(
-            NOON,
-            IntStream.range(0, 1_200)
-                .mapToObj(i -> new Row("sales", "lamp", NOON, 1, Map.of("country", "c" + i), 0))
-                .toList()));
-    flushing.flush();
-    flushing.engine =
-        RangeEngine.restore(FlushingEngine.RANGE, flushing.engine.snapshots().write(4096));
-
-    flushing.apply(
-        Rows.entry(
-            NOON + DAY,
-            List.of(
-                new Row("sales", "lamp", NOON + DAY, 5, Map.of("country", "new"), 0),
-                new Row("sales", "lamp", NOON, 7, Map.of("country", "new"), 0))));
-
-    Breakdown all =
-        Scans.of(flushing.engine).breakdown(UID, "sales", ALL, "country", Map.of(), new byte[0]);
-    assertThat(all.counts()).hasSize(1_000).containsEntry("new", 5L);
-    assertThat(all.unknown()).as("over the limit of the first day").isEqualTo(201 + 7);
-  }
-
-  @Test
   void theLongestKeysAndLabelValuesSurviveASnapshot() {
     String key = "k".repeat(KeyRules.MAX_LENGTH);
     String value = "v".repeat(LabelRules.MAX_LENGTH);

@@ -13,6 +13,8 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.KeptValue;
@@ -21,6 +23,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.shardserver.engine.query.RangeView;
 import org.tallyring.shardserver.engine.query.ViewReads;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
@@ -39,10 +42,15 @@ class MaintainedViewsTest {
   private long now = Batches.NOON;
 
   private static FlushingEngine engine(MetricDefinition metric) {
+    return engine(metric, StorageFormat.LATEST);
+  }
+
+  private static FlushingEngine engine(MetricDefinition metric, int format) {
     FlushingEngine owner = new FlushingEngine(1);
     owner.apply(
-        FlushingEngine.withHistory(
-            Rows.defined(NamespaceDefinition.newBuilder().setRevision(1).addMetrics(metric))));
+        Rows.defined(NamespaceDefinition.newBuilder().setRevision(1).addMetrics(metric)).toBuilder()
+            .setStorageFormat(format)
+            .build());
     return owner;
   }
 
@@ -113,11 +121,12 @@ class MaintainedViewsTest {
     assertThat(checks.refreshes.count(RangeView.Refresh.SCAN)).isEqualTo(3);
   }
 
-  @Test
-  void incrementsOverTheLabelLimitsStayReported() {
+  @ParameterizedTest
+  @ValueSource(ints = {10, 11})
+  void incrementsOverTheLabelLimitsStayReported(int format) {
     for (MetricDefinition metric :
         List.of(CLICKS, CLICKS.toBuilder().setMax(KeptValue.getDefaultInstance()).build())) {
-      FlushingEngine owner = engine(metric);
+      FlushingEngine owner = engine(metric, format);
       Interval day = ViewChecks.last(WindowLevel.DAY, 1, now);
       for (int step = 0; step < 30; step++) {
         write(owner, metric, 500, 5_000, () -> "c" + random.nextInt());

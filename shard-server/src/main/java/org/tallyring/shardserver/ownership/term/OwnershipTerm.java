@@ -19,6 +19,7 @@ import org.tallyring.shardserver.clock.RangeTime;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.layer.LabelOverflow;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
@@ -79,6 +80,7 @@ public final class OwnershipTerm {
 
   private volatile @Nullable String openFailure;
   private volatile RangeTime time = RangeTime.NONE;
+  private volatile @Nullable LabelOverflow labelOverflow;
 
   OwnershipTerm(
       int rangeId, ShardContext shard, RangeExecutors executors, Quotas quotas, Runnable onLost) {
@@ -319,6 +321,7 @@ public final class OwnershipTerm {
             this::lost);
     served = new ServingResources(opened, intake, snapshots.shares(), clock, meters);
     time = RangeTime.of(engine.time());
+    labelOverflow = engine.lastLabelOverflow();
     snapshots.serve(served);
     dispatcher.begin(
         new RangeQueries(
@@ -353,11 +356,16 @@ public final class OwnershipTerm {
     return time;
   }
 
+  @Nullable LabelOverflow labelOverflow() {
+    return labelOverflow;
+  }
+
   private void applied(Position position, JournalEntry entry) {
     ServingResources open = Objects.requireNonNull(served, "served");
     RangeEngine engine = open.engine();
     open.applied(position);
     time = RangeTime.of(engine.time());
+    labelOverflow = engine.lastLabelOverflow();
     if (entry.hasTimeReturned()) {
       // Idle namespaces follow with a clock entry.
       maintain();

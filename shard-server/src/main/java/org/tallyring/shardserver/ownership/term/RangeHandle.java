@@ -31,6 +31,7 @@ import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.layer.LabelOverflow;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
@@ -182,6 +183,11 @@ public final class RangeHandle implements EventSource {
 
   public RangeTime time() {
     return term.time();
+  }
+
+  /** The latest label that was over its cardinality limit in this range. */
+  public Optional<LabelOverflow> labelOverflow() {
+    return Optional.ofNullable(term.labelOverflow());
   }
 
   /** Sets journal time to the clock. Fails if the range is not serving. */

@@ -2,13 +2,17 @@ package org.tallyring.shardserver.engine.label;
 
 import com.google.common.primitives.Ints;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Limits each label to {@value LabelValues#MAX_VALUES} values per day of event time, so that old
  * values do not crowd out today's. Longer periods are sums of days and have no limit of their own.
+ * From storage format 11, the {@linkplain LabelValues#EXEMPT_VALUES first values} do not count.
  */
 public final class DailyLabelLimits {
 
@@ -70,6 +74,14 @@ public final class DailyLabelLimits {
       day[label] = values;
       valueCount++;
     }
+  }
+
+  /** The retained days that overlap a time. */
+  Collection<int[][]> overlapping(Interval time) {
+    return time.level() == WindowLevel.ALL
+        ? days.values()
+        : days.subMap(time.width().start(WindowLevel.DAY, time.startMillis()), time.endMillis())
+            .values();
   }
 
   /** Drops the days that start before a time. */

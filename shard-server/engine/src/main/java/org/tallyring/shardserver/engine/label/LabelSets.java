@@ -2,19 +2,24 @@ package org.tallyring.shardserver.engine.label;
 
 import static org.tallyring.shardserver.engine.label.SnapshotChecks.require;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
+import org.tallyring.topology.window.Interval;
 
 /**
  * The label sets of one metric. A <em>set</em> is a key slot plus the number of a
@@ -203,34 +208,100 @@ public final class LabelSets {
     }
   }
 
-  /** Whether all values of a combination already count against a day's limits. */
-  public boolean isAdmitted(int[][] day, int combination) {
+  /**
+   * Whether all values of a combination are exempt from a day's limits, or count against them
+   * already.
+   *
+   * @param separate whether the range has {@link Feature#SEPARATE_LABEL_LIMITS}
+   */
+  public boolean isAdmitted(int[][] day, int combination, boolean separate) {
     for (int label = 0; label < day.length; label++) {
-      if (!DailyLabelLimits.has(day, label, labels.get(label).of(combination))) {
+      if (!isAdmitted(day, label, labels.get(label).of(combination), separate)) {
         return false;
       }
     }
     return true;
   }
 
+  private static boolean isAdmitted(int[][] day, int label, int value, boolean separate) {
+    return (separate && value < LabelValues.EXEMPT_VALUES)
+        || DailyLabelLimits.has(day, label, value);
+  }
+
   /**
-   * Counts values against a day's limits, and returns their combination, or NO_SLOT if over a
-   * limit.
+   * Counts values against a day's limits, and returns their combination. With separate limits, it
+   * has {@link LabelRules#UNKNOWN} for each value that is over its limit. Without them, such a
+   * value makes it NO_SLOT.
+   *
+   * @param overflowed receives the index of each label that is over its limit
    */
-  public int admit(DailyLabelLimits limits, int[][] day, byte[] values) {
+  public int admit(
+      DailyLabelLimits limits,
+      int[][] day,
+      byte[] values,
+      boolean separate,
+      IntConsumer overflowed) {
     String[] decoded = decode(values);
+    boolean complete = true;
     for (int label = 0; label < decoded.length; label++) {
-      Integer number = labels.get(label).numberOf(decoded[label]);
-      boolean existing = number != null && DailyLabelLimits.has(day, label, number);
-      if (!existing && !DailyLabelLimits.hasRoom(day, label)) {
-        return KeyTable.NO_SLOT;
+      if (!isAdmitted(day, label, labels.get(label).numberOrNext(decoded[label]), separate)
+          && !DailyLabelLimits.hasRoom(day, label)) {
+        decoded[label] = LabelRules.UNKNOWN;
+        complete = false;
+        overflowed.accept(label);
       }
     }
-    int combination = restoreCombination(values);
+    if (!complete && !separate) {
+      return KeyTable.NO_SLOT;
+    }
+    int combination = restoreCombination(complete ? values : encode(decoded));
     for (int label = 0; label < decoded.length; label++) {
-      limits.add(day, label, labels.get(label).of(combination));
+      int value = labels.get(label).of(combination);
+      if (!decoded[label].equals(LabelRules.UNKNOWN) && !isAdmitted(day, label, value, separate)) {
+        limits.add(day, label, value);
+      }
     }
     return combination;
+  }
+
+  /** Whether some combination has {@link LabelRules#UNKNOWN} for a label. */
+  public boolean hasUnknown(int label) {
+    return labels.get(label).numberOf(LabelRules.UNKNOWN) != null;
+  }
+
+  /** Whether a value is exempt from the limits, so that no unknown value can stand for it. */
+  public boolean isExempt(int label, String value) {
+    LabelValues known = labels.get(label);
+    // An earlier unknown value was restored from a range that exempted other values.
+    return LabelRules.isNone(value)
+        || (known.numberOrNext(value) < LabelValues.EXEMPT_VALUES
+            && known.numberOrNext(LabelRules.UNKNOWN) >= LabelValues.EXEMPT_VALUES);
+  }
+
+  /**
+   * Whether the limits of some times show that increments with some values of a label kept their
+   * labels before storage format 11: only this label reached its limit, and each time it had those
+   * values.
+   */
+  public boolean wereAdmitted(
+      DailyLabelLimits limits, List<Interval> times, int label, List<String> values) {
+    boolean reached = false;
+    for (int[][] day : Iterables.concat(Lists.transform(times, limits::overlapping))) {
+      for (int full = 0; full < day.length; full++) {
+        if (!DailyLabelLimits.hasRoom(day, full)) {
+          if (full != label || !hasAll(day, label, values)) {
+            return false;
+          }
+          reached = true;
+        }
+      }
+    }
+    return reached;
+  }
+
+  private boolean hasAll(int[][] day, int label, List<String> values) {
+    return values.stream()
+        .allMatch(value -> DailyLabelLimits.has(day, label, labels.get(label).numberOrNext(value)));
   }
 
   /** The slot of a set, or {@link KeyTable#NO_SLOT}. */
@@ -323,6 +394,11 @@ public final class LabelSets {
         index.find(keySlot, combination) == KeyTable.NO_SLOT,
         "the snapshot has a duplicate label set");
     add(keySlot, combination);
+  }
+
+  private static byte[] encode(String[] values) {
+    String separator = Character.toString(SEPARATOR);
+    return (separator + String.join(separator, values)).getBytes(StandardCharsets.UTF_8);
   }
 
   /** Decodes encoded values into one string per label. */

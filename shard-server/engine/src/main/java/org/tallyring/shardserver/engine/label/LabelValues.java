@@ -17,6 +17,12 @@ final class LabelValues {
    */
   static final int MAX_VALUES = 1_000;
 
+  /**
+   * The first values of a label, which every day accepts. They take about 2 MB per range, so a
+   * label of request ids costs a cluster of 64 ranges about 130 MB once.
+   */
+  static final int EXEMPT_VALUES = 10_000;
+
   /** The number of the absent value. */
   static final int NONE = 0;
 
@@ -36,6 +42,12 @@ final class LabelValues {
   /** The number of a value, or null if it is unknown. */
   @Nullable Integer numberOf(String value) {
     return numbers.get(LabelRules.isNone(value) ? "" : value);
+  }
+
+  /** The number that a value has, or would get. */
+  int numberOrNext(String value) {
+    Integer number = numberOf(value);
+    return number == null ? values.size() : number;
   }
 
   /** Whether a value is known, or there is room for another. */

@@ -34,6 +34,7 @@ public final class History {
   private int format = StorageFormat.INITIAL;
   private boolean crowded;
   private long lastBlobId;
+  private @Nullable LabelOverflow lastOverflow;
 
   /** Starts in the initial storage format. */
   public History(HistoryFiles files) {
@@ -59,6 +60,18 @@ public final class History {
 
   public boolean has(Feature feature) {
     return feature.isIn(format);
+  }
+
+  /** The latest overflow that this engine has applied. It is not stored, and affects no result. */
+  public @Nullable LabelOverflow lastOverflow() {
+    return lastOverflow;
+  }
+
+  public void noteOverflow(LabelOverflow overflow) {
+    // The variances of a sampled metric have no time.
+    if (lastOverflow == null || overflow.acceptedAtMillis() >= lastOverflow.acceptedAtMillis()) {
+      lastOverflow = overflow;
+    }
   }
 
   /** Whether the records of evicted namespaces stay on the heap. */

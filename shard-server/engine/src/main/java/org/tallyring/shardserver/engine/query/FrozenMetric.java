@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.RangeKeys;
 import org.tallyring.query.scan.Scan;
@@ -57,6 +58,8 @@ final class FrozenMetric implements MetricCells {
   private final OptionalLong previousStartMillis;
   private final Supplier<RangeKeys> keys;
   private final Map<Interval, FrequentKeys> frequent = new HashMap<>();
+  private final Set<Filter> ofExemptValues = new HashSet<>();
+  private final Set<Filter> ofAdmittedValues = new HashSet<>();
 
   /** The index in the plan of each key that it names, by slot; null if it reads all keys. */
   private final @Nullable Map<Integer, Integer> named;
@@ -123,8 +126,40 @@ final class FrozenMetric implements MetricCells {
                     : named.keySet().stream().flatMapToInt(byLabel.sets()::setsOf).toArray(),
                 bounds,
                 reader);
+    if (byLabel != null) {
+      scan.plan().getColumnsList().stream()
+          .filter(column -> column.getMetric().equals(live.name()))
+          .flatMap(column -> column.getFiltersList().stream())
+          .distinct()
+          .forEach(filter -> classify(filter, byLabel, bounds));
+    }
     extents = ofExtent ? live.buckets().extents() : List.of();
     previousStartMillis = live.reads().previousWindow(scan.intervals().get(0));
+  }
+
+  /** Consults the dictionary and the limits now, because only the writer may read them. */
+  private void classify(Filter filter, LabelledCounts byLabel, List<Interval> bounds) {
+    int label = byLabel.labels().indexOf(filter.getName());
+    if (label < 0 || filter.getOperator() != Filter.Operator.OPERATOR_IN) {
+      return;
+    }
+    LabelSets sets = byLabel.sets();
+    if (filter.getValuesList().stream().allMatch(value -> sets.isExempt(label, value))) {
+      ofExemptValues.add(filter);
+    }
+    if (sets.wereAdmitted(byLabel.limits(), bounds, label, filter.getValuesList())) {
+      ofAdmittedValues.add(filter);
+    }
+  }
+
+  @Override
+  public boolean rejectsUnknownValues(Filter filter) {
+    return ofExemptValues.contains(filter);
+  }
+
+  @Override
+  public boolean rejectsUnlabelled(Filter filter) {
+    return ofAdmittedValues.contains(filter);
   }
 
   @Override

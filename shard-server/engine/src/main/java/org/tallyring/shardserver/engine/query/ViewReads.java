@@ -129,11 +129,21 @@ public final class ViewReads {
     return view.scan().intervals().equals(scan.intervals());
   }
 
-  private static ChangeLog.@Nullable Changes changes(RangeView view, MetricCounts counts) {
+  private ChangeLog.@Nullable Changes changes(RangeView view, MetricCounts counts) {
     RangeView.Mark mark = view.mark();
-    return mark == null || (counts.keepsValues() && !view.ranking().hasAllLabels())
+    return mark == null || !view.ranking().hasAllLabels() || filtersUnknownValues()
         ? null
         : mark.position().until(counts.follow());
+  }
+
+  /** Only a scan shows what increments with unknown values mean for a filtered result. */
+  private boolean filtersUnknownValues() {
+    ScanColumn column = scan.plan().getColumns(0);
+    LabelledCounts labelled = Objects.requireNonNull(namespace).labelled(column.getMetric());
+    return labelled != null
+        && column.getFiltersList().stream()
+            .mapToInt(filter -> labelled.labels().indexOf(filter.getName()))
+            .anyMatch(label -> label >= 0 && labelled.sets().hasUnknown(label));
   }
 
   private @Nullable Supplier<RangeView> update(RangeView previous, MetricCounts counts) {
@@ -228,9 +238,7 @@ public final class ViewReads {
               if (millis < start || millis >= time.endMillis() || scan.excludes(keys, slot)) {
                 return;
               }
-              if (filtered && combination == KeyTable.NO_SLOT) {
-                update.addUnknown(amount);
-              } else if (accepted.test(combination)) {
+              if (accepted.test(combination)) {
                 update.add(slot, amount, millis);
               }
             });

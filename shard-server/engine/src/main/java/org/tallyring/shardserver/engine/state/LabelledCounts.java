@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +24,11 @@ import org.tallyring.shardserver.engine.label.LabelSetIndex;
 import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.LabelOverflow;
 import org.tallyring.shardserver.engine.layer.LayerSum;
 import org.tallyring.shardserver.engine.slot.LayeredCounts;
 import org.tallyring.shardserver.engine.strategy.CellStrategy;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -34,8 +37,9 @@ import org.tallyring.topology.window.WindowLevel;
  * {@linkplain LabelSets label set}, in buckets with the same retention, spans and handling of late
  * increments.
  *
- * <p>An increment over the label limits counts only in the metric itself. Queries report that
- * remainder, so a breakdown always adds up to the total.
+ * <p>A value over its label's limit counts as {@link LabelRules#UNKNOWN}. Before storage format 11,
+ * its increment counts only in the metric itself. Queries report both, so a breakdown always adds
+ * up to the total.
  */
 public final class LabelledCounts {
 
@@ -244,7 +248,9 @@ public final class LabelledCounts {
       }
       int set = scratch.slots[i];
       if (day != null) {
-        set = setWithinDailyLimits(day, columns, rows.slots[row], rows.labels(row), set);
+        set =
+            setWithinDailyLimits(
+                day, columns, rows.slots[row], rows.labels(row), set, acceptedAtMillis);
       } else if (!sets.isMatch(set, rows.slots[row], combinationOf[i])) {
         set = setOfAdded(columns, rows.slots[row], rows.labels(row));
       }
@@ -258,8 +264,8 @@ public final class LabelledCounts {
     }
     if (changes != null) {
       changes.setCombinations(combinationOf, count);
-      if (scratch.size < count && metric.keepsValues()) {
-        // Only a scan shows whether a value without its labels is the chosen one.
+      if (scratch.size < count && cellStrategy == null) {
+        // Only a scan shows what an increment without its labels means for a result.
         metric.revisions().dropViews();
       }
     }
@@ -314,10 +320,21 @@ public final class LabelledCounts {
 
   /** As {@link #setOfAdded}, under the daily limits. */
   private int setWithinDailyLimits(
-      int[][] day, BatchColumns columns, int keySlot, int number, int guess) {
+      int[][] day,
+      BatchColumns columns,
+      int keySlot,
+      int number,
+      int guess,
+      long acceptedAtMillis) {
+    boolean separate = history.has(Feature.SEPARATE_LABEL_LIMITS);
     int combination = combination(columns, number);
-    if (combination == KeyTable.NO_SLOT || !sets.isAdmitted(day, combination)) {
-      combination = sets.admit(limits, day, values(columns, number));
+    if (combination == KeyTable.NO_SLOT || !sets.isAdmitted(day, combination, separate)) {
+      IntConsumer overflowed =
+          label ->
+              history.noteOverflow(
+                  new LabelOverflow(
+                      metric.namespace(), metric.name(), labels.get(label), acceptedAtMillis));
+      combination = sets.admit(limits, day, values(columns, number), separate, overflowed);
     }
     if (combination == KeyTable.NO_SLOT) {
       return KeyTable.NO_SLOT;

@@ -211,17 +211,22 @@ class LabelledCountsTest {
   void reportsCountsOverTheValueLimitAsUnknown() {
     RangeEngine engine = new RangeEngine(3);
     engine.apply(Batches.definition(definition(1, 60_000)));
-    for (int i = 0; i < 3_000; i++) {
-      engine.apply(Batches.batch().row("a", 2).labels("country", "request-" + i).entry());
+    for (int from = 0; from < 12_000; from += 500) {
+      Batches batch = Batches.batch();
+      for (int i = from; i < from + 500; i++) {
+        batch.row("a", 2).labels("country", "request-" + i);
+      }
+      engine.apply(batch.entry());
     }
     engine.apply(Batches.batch().row("a", 5).labels("country", "request-1").entry());
 
     Breakdown breakdown = queryBreakdown(engine, ALL_TIME, "country", Map.of(), ALL_KEYS);
 
     long known = breakdown.counts().values().stream().mapToLong(Long::longValue).sum();
-    assertThat(breakdown.counts()).hasSize(LabelValues.MAX_VALUES - 1);
+    assertThat(breakdown.counts())
+        .hasSize(LabelValues.EXEMPT_VALUES - 1 + LabelValues.MAX_VALUES - 1);
     assertThat(breakdown.counts()).containsEntry("request-1", 7L);
-    assertThat(known + breakdown.unknown()).isEqualTo(6_005);
+    assertThat(known + breakdown.unknown()).isEqualTo(24_005);
   }
 
   @Test
