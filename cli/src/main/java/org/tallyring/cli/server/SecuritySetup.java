@@ -1,15 +1,18 @@
 package org.tallyring.cli.server;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.FileAppender;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.io.MoreFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.AuthSettings;
 import org.tallyring.access.Authenticator;
@@ -25,7 +28,7 @@ final class SecuritySetup {
 
   private static final int PEER_TOKEN_BYTES = 32;
 
-  private static final String AUDIT_LOGGER = "tallyring.audit";
+  private static final Logger log = LoggerFactory.getLogger(SecuritySetup.class);
 
   private SecuritySetup() {}
 
@@ -66,20 +69,22 @@ final class SecuritySetup {
         auditLog(audit));
   }
 
-  /** Returns a sink that appends lines to a file. The file must be rotated with copytruncate. */
+  /**
+   * Creates a file, and returns a sink that appends lines to it. Lines are rare, so each one opens
+   * the file again, and a rotation needs no signal.
+   */
   static Consumer<String> auditLog(Path file) {
-    Logger logger = (Logger) LoggerFactory.getLogger(AUDIT_LOGGER);
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-    encoder.setContext(logger.getLoggerContext());
-    encoder.setPattern("%msg%n");
-    encoder.start();
-    FileAppender<ILoggingEvent> appender = new FileAppender<>();
-    appender.setContext(logger.getLoggerContext());
-    appender.setFile(file.toString());
-    appender.setEncoder(encoder);
-    appender.start();
-    logger.setAdditive(false);
-    logger.addAppender(appender);
-    return logger::info;
+    append(file, "");
+    return line -> append(file, line + System.lineSeparator());
+  }
+
+  private static synchronized void append(Path file, String text) {
+    try {
+      MoreFiles.createParentDirectories(file);
+      Files.write(file, text.getBytes(UTF_8), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      log.error(
+          "Cannot write the audit log; check audit.file ({}). {}", e.toString(), text.strip());
+    }
   }
 }
