@@ -66,6 +66,7 @@ public final class ExportCommand extends ConsoleCommand {
           "--where",
           "--by",
           "--spreadsheet",
+          "--replace",
           "--password-file");
   private static final String FILTER_RULE =
       "a label filter such as country=DE, country!=DE or country in (DE,FR)";
@@ -175,6 +176,12 @@ public final class ExportCommand extends ConsoleCommand {
   private @Nullable Path passwordFile;
 
   @Option(
+      names = "--replace",
+      description =
+          "Overwrite the export of another namespace with the same name, such as a deleted one. Its counts are lost.")
+  private boolean replace;
+
+  @Option(
       names = "--follow",
       description = "Export new and corrected windows continuously, until Ctrl-C.")
   private boolean follow;
@@ -198,7 +205,7 @@ public final class ExportCommand extends ConsoleCommand {
     ExportTarget.Opener opener = opener(format, scope);
     try (ExportPrinter printer =
         new ExportPrinter(console, output.format(), start != null || end != null)) {
-      ExportRun run = new ExportRun(server::connection, scope, opener, printer);
+      ExportRun run = new ExportRun(server::connection, scope, opener, replace, printer);
       if (follow) {
         follow(run::follow, run::stop);
       } else {

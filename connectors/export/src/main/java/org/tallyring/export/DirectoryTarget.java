@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.v1.RankedRow;
@@ -106,6 +107,11 @@ public final class DirectoryTarget implements ExportTarget {
   @Override
   public NavigableMap<MetricWindow, Long> revisions() {
     return manifest.revisions();
+  }
+
+  @Override
+  public Set<Long> namespaceUids() {
+    return manifest.namespaceUids();
   }
 
   @Override

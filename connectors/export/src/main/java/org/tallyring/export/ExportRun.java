@@ -3,11 +3,13 @@ package org.tallyring.export;
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -29,18 +31,27 @@ public final class ExportRun {
   private final Supplier<ServerConnection> connections;
   private final Scope scope;
   private final ExportTarget.Opener opener;
+  private final boolean replaces;
   private final ExportListener listener;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private long completedScans;
 
+  /**
+   * Creates a run.
+   *
+   * @param replaces whether it may overwrite the export of another lineage that it finds at its
+   *     start
+   */
   public ExportRun(
       Supplier<ServerConnection> connections,
       Scope scope,
       ExportTarget.Opener opener,
+      boolean replaces,
       ExportListener listener) {
     this.connections = connections;
     this.scope = scope;
     this.opener = opener;
+    this.replaces = replaces;
     this.listener = listener;
   }
 
@@ -109,6 +120,9 @@ public final class ExportRun {
       corrections.beginScan(definition.getRevision());
     }
     try (ExportTarget target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
+      if (!replaces || completedScans > 0) {
+        checkLineage(definition, target.namespaceUids());
+      }
       Export export = new Export(rankings, target, scope, definition, listener, this::isStopped);
       List<ExportedSeries> all = export.writeAll();
       if (corrections != null) {
@@ -117,6 +131,18 @@ public final class ExportRun {
         export.follow(corrections);
       }
       return all;
+    }
+  }
+
+  /**
+   * The target may be the last copy of a lost namespace. One window of the lineage is enough,
+   * because a replacement leaves the expired and frozen windows of the earlier one.
+   */
+  private static void checkLineage(NamespaceDefinition definition, Set<Long> exportedUids) {
+    if (!exportedUids.isEmpty() && !Lineage.continues(definition, exportedUids)) {
+      throw ConnectorException.failed(
+          "--to: nothing was exported, because the target holds the export of another namespace named %s, which was deleted or is in another cluster. Export to a new target, or add --replace to overwrite and delete its windows"
+              .formatted(definition.getName()));
     }
   }
 

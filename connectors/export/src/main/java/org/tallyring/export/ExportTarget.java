@@ -3,6 +3,7 @@ package org.tallyring.export;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
@@ -28,6 +29,9 @@ public interface ExportTarget extends AutoCloseable {
 
   /** The stored revision of each window. */
   NavigableMap<MetricWindow, Long> revisions();
+
+  /** The uids of the namespaces whose windows were stored when the target was opened. */
+  Set<Long> namespaceUids();
 
   /** Whether the window is stored, even if its revision was lost. */
   default boolean has(MetricWindow window) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.tallyring.connection.ConnectorException;
@@ -33,6 +34,7 @@ final class Manifest {
   private final String file;
   private final Subject subject;
   private final NavigableMap<MetricWindow, Long> revisions = new TreeMap<>();
+  private Set<Long> namespaceUids = Set.of();
   private long savedAt = System.nanoTime();
   private boolean dirty;
 
@@ -82,6 +84,7 @@ final class Manifest {
               + "; use a separate directory for each namespace");
     }
     subject.checkSameFilters(stored.subject().rows(), store.describe(""), "another directory");
+    manifest.namespaceUids = Set.of(stored.subject().namespaceUid());
     boolean same = stored.subject().equals(subject);
     stored
         .revisions()
@@ -94,6 +97,10 @@ final class Manifest {
 
   NavigableMap<MetricWindow, Long> revisions() {
     return revisions;
+  }
+
+  Set<Long> namespaceUids() {
+    return namespaceUids;
   }
 
   void put(MetricWindow window, long revision) throws IOException {

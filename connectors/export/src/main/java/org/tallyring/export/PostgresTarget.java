@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -72,7 +73,7 @@ public final class PostgresTarget implements ExportTarget {
 
   private static final String SELECT_REVISIONS =
       """
-      select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows
+      select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows, namespace_uid
       from tally_windows
       where namespace = ?
       """;
@@ -157,6 +158,7 @@ public final class PostgresTarget implements ExportTarget {
   private final PostgresAddress address;
   private final Subject subject;
   private final NavigableMap<MetricWindow, Long> revisions = new TreeMap<>();
+  private final Set<Long> namespaceUids = new HashSet<>();
   private Connection connection;
 
   private PostgresTarget(
@@ -233,6 +235,7 @@ public final class PostgresTarget implements ExportTarget {
       try (ResultSet windows = statement.executeQuery()) {
         while (windows.next()) {
           subject.checkSameFilters(windows.getString(6), address, "another database or schema");
+          namespaceUids.add(windows.getLong(7));
           WindowLevel level = WindowLevel.valueOf(windows.getString(2).toUpperCase(Locale.ROOT));
           long start = windows.getObject(3, OffsetDateTime.class).toInstant().toEpochMilli();
           revisions.put(
@@ -247,6 +250,11 @@ public final class PostgresTarget implements ExportTarget {
   @Override
   public NavigableMap<MetricWindow, Long> revisions() {
     return revisions;
+  }
+
+  @Override
+  public Set<Long> namespaceUids() {
+    return namespaceUids;
   }
 
   @Override

@@ -48,6 +48,7 @@ final class ExportRunTest {
   private int probes;
   private Runnable onCaughtUp = () -> {};
   private boolean lockHasExpired;
+  private boolean replaces;
 
   @BeforeEach
   void start() throws IOException {
@@ -120,7 +121,7 @@ final class ExportRunTest {
             Stream.of(where).flatMap(text -> FilterText.parse(text).stream()).toList(),
             List.of());
     return new ExportRun(
-        rankings::connection, scope, target(scope.describeRows("top " + top)), listener);
+        rankings::connection, scope, target(scope.describeRows("top " + top)), replaces, listener);
   }
 
   private ExportTarget.Opener target(String rows) {
@@ -271,16 +272,42 @@ final class ExportRunTest {
   }
 
   @Test
-  void deletesTheFilesOfAnEarlierNamespaceWithTheSameName() throws IOException {
+  void rejectsTheFilesOfAnEarlierNamespaceWithTheSameName() throws IOException {
+    rankings.count(1, 0, Map.of("a", 5L));
+    export(Scope.ALL);
+
+    rankings.replaceNamespace();
+
+    assertThatThrownBy(() -> export(Scope.ALL)).hasMessageContaining("--replace");
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=5")));
+  }
+
+  @Test
+  void replacesTheFilesOfAnEarlierNamespaceOnRequest() throws IOException {
     rankings.count(1, 0, Map.of("a", 5L));
     rankings.count(2, 0, Map.of("b", 5L));
     export(Scope.ALL);
 
     rankings.replaceNamespace();
     rankings.count(2, 0, Map.of("c", 5L));
+    replaces = true;
+    export(Scope.ALL);
+    replaces = false;
     export(Scope.ALL);
 
     assertThat(files()).isEqualTo(Map.of("2023-11-14T20.jsonl", List.of("c=5")));
+  }
+
+  @Test
+  void rewritesTheFilesOfARestoredNamespace() throws IOException {
+    rankings.count(1, 0, Map.of("a", 5L));
+    export(Scope.ALL);
+
+    rankings.restoreNamespace();
+    rankings.count(1, 0, Map.of("a", 4L));
+    export(Scope.ALL);
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=4")));
   }
 
   @Test
@@ -340,7 +367,7 @@ final class ExportRunTest {
     rankings.setKeyTtl(null);
     export(Scope.ALL);
     assertThatThrownBy(() -> export(3)).hasMessageContaining("cannot be rewritten");
-    rankings.replaceNamespace();
+    rankings.restoreNamespace();
     export(Scope.ALL);
 
     assertThat(files()).isEqualTo(Map.of("2023-11-13T16.jsonl", List.of("a=5")));

@@ -61,6 +61,7 @@ final class FakeRankings implements AutoCloseable {
   private final Server server;
   private volatile long latest = LATEST;
   private final AtomicInteger uid = new AtomicInteger(1);
+  private volatile long replacesUid;
   private volatile long retainedFrom;
   private volatile @Nullable Duration keyTtl;
   private final AtomicInteger cursorsToExpire = new AtomicInteger();
@@ -118,6 +119,12 @@ final class FakeRankings implements AutoCloseable {
     hours.headMap(LATEST).clear();
   }
 
+  /** Restores an empty snapshot of the namespace. */
+  void restoreNamespace() {
+    replacesUid = uid.get();
+    replaceNamespace();
+  }
+
   /** Fails the next {@code pages} requests that have a page token with an expired cursor. */
   void expireCursors(int pages) {
     cursorsToExpire.set(pages);
@@ -162,6 +169,7 @@ final class FakeRankings implements AutoCloseable {
           NamespaceDefinition.newBuilder()
               .setName(request.getName())
               .setUid(uid.get())
+              .setReplacesUid(replacesUid)
               .addMetrics(MetricDefinition.newBuilder().setName("clicks").addLabels("country"));
       @Nullable Duration ttl = keyTtl;
       if (ttl != null) {

@@ -48,6 +48,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.PostgresServer;
+import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
@@ -357,6 +358,56 @@ final class ExportIT {
             "Korea, Republic of|none|1|lamp|2",
             "DE|none|1|sofa|5",
             "FR|none|1|sofa|-5");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CSV", "POSTGRES"})
+  void aRecreatedNamespaceReplacesAnExportOnlyOnRequest(Format format) throws Exception {
+    String namespace = "lost-" + format.name().toLowerCase(Locale.ROOT);
+    Path directory = processes.directory().resolve(namespace);
+    Path password =
+        Files.writeString(processes.directory().resolve("password"), PostgresServer.PASSWORD);
+    String to =
+        format == Format.POSTGRES
+            ? postgres.address() + "?currentSchema=lost --password-file " + password
+            : directory.toString();
+    String export = "--namespace %s --format %s --to %s".formatted(namespace, format, to);
+    String table =
+        format == Format.POSTGRES ? "lost.tally_counts" : format.table.formatted(directory);
+    try (Connection connection = connect(format);
+        Statement statement = connection.createStatement()) {
+      statement.execute("create schema lost");
+      createWithOneKey(namespace, "old", begin);
+      cluster.tally().succeed("export " + export);
+      cluster.tally().succeed("namespace delete " + namespace);
+      createWithOneKey(namespace, "new", begin + HOUR);
+
+      Tally.Outcome rejected = cluster.tally().run("export", export.split(" "));
+      assertThat(rejected.exitCode()).isOne();
+      assertThat(rejected.stderr()).contains("add --replace");
+      assertThat(keys(statement, table)).isEqualTo("old");
+
+      cluster.tally().succeed("export --replace " + export);
+      cluster.tally().succeed("export " + export);
+      assertThat(keys(statement, table)).isEqualTo("new");
+    }
+  }
+
+  private static void createWithOneKey(String namespace, String key, long seconds) {
+    cluster.tally().succeed("namespace create " + namespace + " --metrics clicks");
+    cluster.awaitLatestDefinition(namespace);
+    cluster
+        .api()
+        .post(
+            "/v1/namespaces/" + namespace + "/events",
+            "{\"key\":\"%s\",\"metric\":\"clicks\",\"time\":%d}".formatted(key, seconds * 1_000));
+  }
+
+  private static String keys(Statement statement, String table) throws SQLException {
+    try (ResultSet found = statement.executeQuery("select string_agg(key, ',') from " + table)) {
+      found.next();
+      return found.getString(1);
+    }
   }
 
   @Test
