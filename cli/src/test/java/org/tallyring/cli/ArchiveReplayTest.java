@@ -40,7 +40,7 @@ import org.tallyring.shardserver.history.StorageFormat;
 final class ArchiveReplayTest {
 
   private static final List<String> KEYS = List.of("a", "b", "c", "d", "e", "f", "g");
-  private static final String RECOVER = "replay ~/lake --namespace shop";
+  private static final String RECOVER = "replay ~/lake --namespace shop --delete-keys";
 
   @TempDir private Path directory;
   @AutoClose private ArchivedShop shop;
@@ -438,6 +438,51 @@ final class ArchiveReplayTest {
     stream.onCompleted();
 
     assertThat(response.get().getError().getMessage()).contains("only in AdminService");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"key delete a", "key delete --prefix a", "metric delete clicks"})
+  void aRecountDeletesFromItsTargetOnlyOnRequest(String deletion) {
+    String replay = "replay --create ~/lake --namespace shared";
+    record("shop", 0, 7);
+    shop.export("lake");
+    shop.run(replay);
+    shop.record("shared", List.of(ArchivedShop.click("a").setDelta(500).build()));
+    shop.run(deletion + " --namespace shop --yes");
+    shop.export("lake");
+
+    assertThat(shop.fail(replay)).contains("Add --delete-keys");
+    assertThat(total("shared")).isEqualTo(507);
+
+    shop.run(replay + " --delete-keys");
+    assertThat(shop.clicks("shared", "a")).isZero();
+  }
+
+  @Test
+  void aRecoveryKeepsWhatAProducerHasCountedSinceTheRestore() {
+    shop.run("backup --to ~/backup");
+    record("shop", 0, 7);
+    shop.run("key delete a --namespace shop --yes");
+    shop.export("lake");
+    deleteAndRestore();
+    shop.record("shop", List.of(ArchivedShop.click("a").setDelta(500).build()));
+
+    assertThat(shop.fail("replay ~/lake --namespace shop")).contains("Add --delete-keys");
+    assertThat(total("shop")).isEqualTo(500);
+  }
+
+  @Test
+  void aDeletedKeyThatTheTargetLacksNeedsNoOption() {
+    String replay = "replay --create ~/lake --namespace recount";
+    record("shop", 1, 7);
+    shop.export("lake");
+    shop.run(replay);
+    record("shop", 7, 9);
+    shop.run("key delete a --namespace shop --yes");
+    shop.export("lake");
+
+    assertThat(shop.run(replay).err()).doesNotContain("deleted the keys");
+    assertThat(total("recount")).isEqualTo(7);
   }
 
   @Test

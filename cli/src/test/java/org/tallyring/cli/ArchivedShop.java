@@ -25,12 +25,13 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.KeyCount;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
+import org.tallyring.shardserver.coordination.inmemory.InMemoryCoordination;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
@@ -41,7 +42,7 @@ import org.tallyring.shardserver.server.ShardServerSettings;
 final class ArchivedShop implements AutoCloseable {
 
   private final InMemoryCluster cluster = new InMemoryCluster();
-  private final Coordination coordination;
+  private final InMemoryCoordination coordination;
   private final ExecutorService acks = Executors.newSingleThreadExecutor();
   private final ShardServer shard;
   private final ManagedChannel channel;
@@ -102,7 +103,7 @@ final class ArchivedShop implements AutoCloseable {
 
   private String[] words(String line) {
     return Splitter.on(' ')
-        .splitToStream(line + " --server 127.0.0.1:" + shard.port())
+        .splitToStream(line + " --server " + address())
         .map(word -> word.replace("~", directory.toString()))
         .toArray(String[]::new);
   }
@@ -133,7 +134,7 @@ final class ArchivedShop implements AutoCloseable {
   }
 
   Shell.Outcome replay(String archive, String namespace) {
-    return run("replay --create ~/" + archive + " --namespace " + namespace);
+    return run("replay --create --delete-keys ~/" + archive + " --namespace " + namespace);
   }
 
   static Increment.Builder click(String key) {
@@ -179,6 +180,26 @@ final class ArchivedShop implements AutoCloseable {
         .stream()
         .map(KeyCount::getCount)
         .toList();
+  }
+
+  String address() {
+    return "127.0.0.1:" + shard.port();
+  }
+
+  NamespaceDefinition definition(String namespace) {
+    return coordination.namespaces().read(namespace).join().value();
+  }
+
+  /** Waits until the shard's view, which its writes use, has the stored definition. */
+  void awaitView(String namespace) {
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> definition(namespace).equals(coordination.view().namespaces().get(namespace)));
+  }
+
+  /** Stops the shard from learning of changes, as if its watches lagged. */
+  void holdViews() {
+    coordination.holdViews();
   }
 
   ManagedChannel channel() {

@@ -339,7 +339,7 @@ final class RecoveryModelTest {
         .filter(row -> !undone.contains(sourceOfRow.get(row)))
         .forEach(kept::add);
     for (int attempt = 0; attempt < 2; attempt++) {
-      cluster.run("replay ~/lake --namespace " + namespace + " --end " + end);
+      cluster.run("replay ~/lake --delete-keys --namespace " + namespace + " --end " + end);
       check(cluster, namespace, fold(kept));
     }
   }
@@ -358,7 +358,7 @@ final class RecoveryModelTest {
   }
 
   private void recover(ArchivedShop cluster, String namespace) {
-    String replay = "replay ~/lake --namespace " + namespace;
+    String replay = "replay ~/lake --delete-keys --namespace " + namespace;
     replayPartly(cluster, replay);
     cluster.run(replay);
     check(cluster, namespace, fold(changes));

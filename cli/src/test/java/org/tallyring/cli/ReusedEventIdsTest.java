@@ -24,7 +24,7 @@ final class ReusedEventIdsTest {
 
   private static final String IMPORT =
       "replay ~/log.csv --key page --event-id id --time at --metric clicks --namespace shop --source ";
-  private static final String RECOVER = "replay ~/lake --namespace shop";
+  private static final String RECOVER = "replay ~/lake --namespace shop --delete-keys";
 
   @TempDir private Path directory;
   @AutoClose private ArchivedShop shop;

@@ -36,6 +36,12 @@ final class ArchiveReplayOptions {
           "With a restored namespace, and an event archive that has a gap or files from before 0.8.0: also count the increments that came from Kafka or files. Reading those sources again can then count twice, or skip the gap.")
   private boolean withSources;
 
+  @Option(
+      names = "--delete-keys",
+      description =
+          "With an event archive: delete the keys that its source has deleted since the backup or the last replay. They also lose the counts of other producers. Without it, the replay fails if the namespace has such a key.")
+  private boolean deleteKeys;
+
   /** The settings of a replay, given the time zone of the archived namespace. */
   Function<ZoneId, ArchiveReplay.Settings> settings() {
     return zone -> {
@@ -44,7 +50,8 @@ final class ArchiveReplayOptions {
           new ReplayPeriod(
               Objects.requireNonNullElse(times.start(), ReplayPeriod.ALL.startMillis()),
               Objects.requireNonNullElse(times.end(), ReplayPeriod.ALL.endMillis())),
-          withSources);
+          withSources,
+          deleteKeys);
     };
   }
 
@@ -62,8 +69,9 @@ final class ArchiveReplayOptions {
   }
 
   void requireAbsent() {
-    if (withSources) {
-      throw CliException.usage("--with-sources needs an event archive");
+    if (withSources || deleteKeys) {
+      throw CliException.usage(
+          (withSources ? "--with-sources" : "--delete-keys") + " needs an event archive");
     }
   }
 }

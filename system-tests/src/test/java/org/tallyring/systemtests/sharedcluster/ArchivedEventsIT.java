@@ -69,7 +69,7 @@ final class ArchivedEventsIT {
 
   private Tally.Outcome exportAndReplay() {
     export();
-    return copy.run("replay --create " + archive);
+    return copy.run("replay --create --delete-keys " + archive);
   }
 
   private void assertCopyEqualsSource() {
@@ -193,7 +193,7 @@ final class ArchivedEventsIT {
   private Tally.Outcome recover() {
     shop.run("snapshot restore --replace " + shop.name());
     cluster.awaitLatestDefinition(shop.name());
-    return shop.attempt("replay " + archive);
+    return shop.attempt("replay --delete-keys " + archive);
   }
 
   private List<Long> cartsOf(Tenant tenant) {

@@ -38,8 +38,9 @@ public final class ArchiveReplay {
    *
    * @param withSources whether a recovery includes the rows of sources even if the archive lacks
    *     some of their positions
+   * @param deletesKeys whether the replay may delete keys from the target
    */
-  public record Settings(ReplayPeriod period, boolean withSources) {}
+  public record Settings(ReplayPeriod period, boolean withSources, boolean deletesKeys) {}
 
   /**
    * What is left to do.
@@ -116,7 +117,8 @@ public final class ArchiveReplay {
                   work.selection.definition(),
                   settings.period.equals(ReplayPeriod.ALL) && work.selection.omissions().isEmpty());
       ReplayDeletions deletions =
-          new ReplayDeletions(archive, work.history, work.selection, cluster, prepared);
+          new ReplayDeletions(
+              archive, work.history, work.selection, cluster, prepared, settings.deletesKeys);
       if (recovers || work.positions.highest() != ReplayedPositions.NOTHING) {
         omittedRows = !deletions.apply(work.positions.highest(), work.outdated, recovers);
       }

@@ -17,6 +17,7 @@ import org.tallyring.proto.internal.v1.ArchivedChange;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
@@ -24,6 +25,9 @@ import org.tallyring.proto.v1.NamespaceDefinition;
  * Applies an archive's deletions to a replay. Rows that were deleted later are not sent, so only
  * what the target had before this replay is deleted from it. That includes their undo rows, so an
  * event id of a deleted key that the backup has stays a duplicate until it expires.
+ *
+ * <p>A deletion removes whole keys, and the target does not record which producer counted them. So
+ * without permission, each deletion is a dry run, and the replay fails if one matches a key.
  */
 final class ReplayDeletions {
 
@@ -35,6 +39,7 @@ final class ReplayDeletions {
   private final ArchiveCommit last;
   private final ArchiveCalls cluster;
   private final NamespaceDefinition target;
+  private final boolean permitted;
   private final List<String> archivedMetrics;
   private final List<ArchivedChange> deletions;
   private final DeletionHashes hashes;
@@ -53,10 +58,12 @@ final class ReplayDeletions {
       ArchiveHistory history,
       RowSelection selection,
       ArchiveCalls cluster,
-      NamespaceDefinition target) {
+      NamespaceDefinition target,
+      boolean permitted) {
     this.archive = archive;
     this.cluster = cluster;
     this.target = target;
+    this.permitted = permitted;
     last = history.last();
     hashes = new DeletionHashes(last.getArchive());
     archivedMetrics =
@@ -180,16 +187,24 @@ final class ReplayDeletions {
 
   /** Spares the target's metrics that are not from the archive. */
   private void send(String metric, DeleteKeysRequest.Builder keys) {
-    DeleteKeysRequest request = keys.setNamespace(target.getName()).build();
+    DeleteKeysRequest request = keys.setNamespace(target.getName()).setDryRun(!permitted).build();
     List<String> affected =
         (metric.isEmpty() ? archivedMetrics : List.of(metric))
             .stream().filter(name -> Namespaces.metric(target, name).isPresent()).toList();
     if (metric.isEmpty() && affected.size() == target.getMetricsCount()) {
-      cluster.call(admin -> admin.deleteKeys(request));
+      check(cluster.call(admin -> admin.deleteKeys(request)));
     } else {
-      affected.forEach(
-          name -> cluster.call(admin -> admin.deleteMetricKeys(KeyDeletions.from(name, request))));
+      affected.forEach(name ->
+          check(cluster.call(admin -> admin.deleteMetricKeys(KeyDeletions.from(name, request)))));
     }
-    hasDeleted |= !affected.isEmpty();
+    hasDeleted |= permitted && !affected.isEmpty();
+  }
+
+  private void check(DeleteKeysResponse matched) {
+    if (!permitted && matched.getKeys() > 0) {
+      throw ConnectorException.failed(
+          "nothing was replayed, because namespace %s has keys that the archive's source has deleted, such as %s. Add --delete-keys to delete them, with all that other producers have counted for them, or replay into a new namespace"
+              .formatted(target.getName(), matched.getExamples(0).toStringUtf8()));
+    }
   }
 }
