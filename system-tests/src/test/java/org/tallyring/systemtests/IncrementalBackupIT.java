@@ -85,13 +85,14 @@ final class IncrementalBackupIT {
       assertThat(tally.run("restore", to, "--namespace", "shop").stderr())
           .contains("has backups of 2 clusters");
 
-      tally.succeed("restore " + to + " --backup " + first[3]);
+      tally.succeed("restore " + to + " --with-webhooks --backup " + first[3]);
       assertThat(counts(tally)).isEqualTo(atFirst);
       assertThat(secret(tally, "--url http://" + cluster.address())).isEqualTo(secret);
 
       assertThat(backups("prune", to, "--keep", "1").lines()).containsExactly(first[3]);
       assertThat(backups("check", to).exitCode()).isZero();
-      tally.succeed("restore " + to + " --replace --namespace shop --backup " + second[3]);
+      tally.succeed(
+          "restore " + to + " --with-webhooks --replace --namespace shop --backup " + second[3]);
       assertThat(replay(tally, older)).isEqualTo(new ReplayTotals(0, OLD_EVENTS, 0));
       assertThat(counts(tally)).isEqualTo(List.of(byKey, byCountry));
       tally.succeed("verify");

@@ -228,8 +228,8 @@ final class StagingIT {
               + (incremental ? backUp(name, "--incremental") : backUp(name))
               + namespace;
 
-      assertThat(copy.tally().succeed(restore).stderr())
-          .contains("webhook pager of " + name, "127.0.0.1", "--without-webhooks")
+      assertThat(copy.tally().succeed(restore + " --with-webhooks").stderr())
+          .contains("webhook pager of " + name, "127.0.0.1")
           .doesNotContain("/alerts");
       copy.tally().succeed("webhook test pager" + namespace);
       copy.tally().succeed("record load-test --delta 500" + namespace);

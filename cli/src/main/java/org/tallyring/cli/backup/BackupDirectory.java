@@ -124,6 +124,7 @@ final class BackupDirectory {
       namespaces.add(
           new SavedNamespace(
               file.header(withoutWebhooks).getNamespace(),
+              file.header().getCut().getClusterId(),
               secrets,
               file.file().toFile().length(),
               Optional::empty,

@@ -1,5 +1,6 @@
 package org.tallyring.cli.backup;
 
+import com.google.common.base.Suppliers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.Confirmation;
@@ -15,6 +17,7 @@ import org.tallyring.cli.option.EndpointOption;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.snapshot.SnapshotClient;
+import org.tallyring.cli.snapshot.WebhookChoice;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.error.Errors;
@@ -41,7 +44,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Examples:",
-      "  tally restore s3://backups/tallyring --backup 2026-11-24T030000Z",
+      "  tally restore s3://backups/tallyring --backup 2026-11-24T030000Z --with-webhooks",
       "  tally restore /backups/monday --namespace shop --replace",
       "  tally restore /backups/monday --server staging:7070 --without-webhooks"
     })
@@ -74,11 +77,7 @@ public final class RestoreCommand extends ReportCommand {
       description = "Skip the namespaces before this one, to resume an interrupted restore.")
   private @Nullable String startAt;
 
-  @Option(
-      names = "--without-webhooks",
-      description =
-          "Omit the webhooks, so that a copy sends no alerts to the original's receivers.")
-  private boolean withoutWebhooks;
+  @Mixin private WebhookChoice webhooks = new WebhookChoice();
 
   @Option(
       names = "--replace",
@@ -89,7 +88,8 @@ public final class RestoreCommand extends ReportCommand {
 
   @Override
   public void run() {
-    String source = from + (withoutWebhooks ? " --without-webhooks" : "");
+    boolean withoutWebhooks = webhooks.omits();
+    String source = from + webhooks.arguments();
     try (ObjectStore store = endpoint.store("DIR", from, console).get()) {
       if (store.isLocal() && backup == null && !BackupRepository.existsIn(Path.of(from))) {
         restore(new BackupDirectory(Path.of(from)).verify(selected, withoutWebhooks), source);
@@ -149,6 +149,8 @@ public final class RestoreCommand extends ReportCommand {
         NamespacePages.all(request -> callAdmin(stub -> stub.listNamespaces(request))).stream()
             .collect(Collectors.toMap(NamespaceDefinition::getName, Function.identity()));
     String loss = checkConflicts(saved, existing);
+    Supplier<String> clusterId = Suppliers.memoize(() -> connection().topology().getClusterId());
+    saved.forEach(each -> webhooks.require(each.definition(), each.clusterId(), clusterId));
     if (!confirmation.allows(console, () -> loss)) {
       saved.forEach(each -> new RestoredSecrets(this, each).preview());
       return;

@@ -20,9 +20,7 @@ record RestoredSecrets(AdminCommand cluster, SavedNamespace saved) {
 
   void apply() {
     for (Webhook webhook : saved.definition().getWebhooksList()) {
-      report(
-          "webhook %s of %s is live, and sends alerts to %s. If this cluster is a copy, restore again with --replace --without-webhooks",
-          webhook);
+      report("webhook %s of %s is live, and sends alerts to %s", webhook);
       saved.secrets().stream()
           .filter(each -> each.getWebhook().equals(webhook.getName()))
           .findAny()

@@ -17,6 +17,7 @@ import org.tallyring.proto.v1.RestoreSnapshotRequest;
 /**
  * A namespace of a verified backup.
  *
+ * @param clusterId that of the cluster that was backed up; empty if unknown
  * @param secrets those of its webhooks; empty in a backup of an earlier release
  * @param bytes its uncompressed size
  * @param inline builds a request that restores it without an upload, if it is small enough
@@ -24,6 +25,7 @@ import org.tallyring.proto.v1.RestoreSnapshotRequest;
  */
 record SavedNamespace(
     NamespaceDefinition definition,
+    String clusterId,
     List<WebhookSecrets> secrets,
     long bytes,
     Supplier<Optional<RestoreSnapshotRequest>> inline,

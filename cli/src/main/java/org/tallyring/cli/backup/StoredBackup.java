@@ -90,6 +90,7 @@ final class StoredBackup {
         .map(each ->
             new SavedNamespace(
                 each.getDefinition(),
+                manifest.getClusterId(),
                 each.getWebhooksList(),
                 bytesOf(each),
                 () -> inline(each),

@@ -18,6 +18,7 @@ import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ListNamespacesRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.topology.name.NameRules;
@@ -180,15 +181,12 @@ public final class SnapshotCommand {
         description = "Restore into a namespace that has counts. Its current counts are lost.")
     private boolean replace;
 
-    @Option(
-        names = "--without-webhooks",
-        description =
-            "Omit the webhooks of a file, so that a copy sends no alerts to the original's receivers.")
-    private boolean withoutWebhooks;
+    @Mixin private WebhookChoice webhooks = new WebhookChoice();
 
     @Override
     public void run() {
       String into = namespace == null ? "" : NameArguments.checked("--namespace", namespace);
+      boolean withoutWebhooks = webhooks.omits();
       SnapshotClient snapshots = new SnapshotClient(console, connection());
       if (NameRules.violation("name", SnapshotReference.parse(source).name()) == null) {
         if (withoutWebhooks) {
@@ -203,14 +201,25 @@ public final class SnapshotCommand {
         return;
       }
       SnapshotFile file = SnapshotClient.check(file());
-      if (!mayRestoreInto(into.isEmpty() ? file.header().getNamespace().getName() : into)) {
+      NamespaceDefinition saved = file.header(withoutWebhooks).getNamespace();
+      String target = into.isEmpty() ? saved.getName() : into;
+      // An existing namespace keeps its own webhooks, and one with another name gets none.
+      boolean addsWebhooks =
+          saved.getWebhooksCount() > 0 && target.equals(saved.getName()) && !exists(target);
+      if (addsWebhooks) {
+        webhooks.require(
+            saved,
+            file.header().getCut().getClusterId(),
+            () -> connection().topology().getClusterId());
+      }
+      if (!mayRestoreInto(target)) {
         return;
       }
       String name = snapshots.upload(file, withoutWebhooks);
       print(snapshots.restore(name, into));
-      if (file.header(withoutWebhooks).getNamespace().getWebhooksCount() > 0) {
+      if (addsWebhooks) {
         console.note(
-            "the snapshot has webhooks. They are live, except under another name. If this cluster is a copy, delete the namespace and restore with --without-webhooks. In another cluster they get new secrets. Check `tally webhook list`; `tally webhook set` prints a secret");
+            "the snapshot's webhooks are live. In another cluster they get new secrets. Check `tally webhook list`; `tally webhook set` prints a secret");
       }
       snapshots.delete(name);
     }
@@ -238,15 +247,16 @@ public final class SnapshotCommand {
     }
 
     private @Nullable String lossIn(@Nullable String target) {
-      if (target == null) {
-        return null;
-      }
-      ListNamespacesRequest request = ListNamespacesRequest.newBuilder().addNames(target).build();
-      if (callAdmin(stub -> stub.listNamespaces(request)).getNamespacesCount() == 0) {
+      if (target == null || !exists(target)) {
         return null;
       }
       StoredCounts counts = StoredCounts.read(this, target, null);
       return counts.isEmpty() ? null : counts.describe() + " The restore replaces them.";
+    }
+
+    private boolean exists(String target) {
+      ListNamespacesRequest request = ListNamespacesRequest.newBuilder().addNames(target).build();
+      return callAdmin(stub -> stub.listNamespaces(request)).getNamespacesCount() > 0;
     }
 
     private Path file() {
