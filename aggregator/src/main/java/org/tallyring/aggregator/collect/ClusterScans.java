@@ -199,6 +199,7 @@ public final class ClusterScans {
           switch (Errors.reasonOf(failure)) {
             case ERROR_REASON_HISTORY_UNAVAILABLE,
                 ERROR_REASON_BAD_STRATEGY,
+                ERROR_REASON_SNAPSHOT_CONFLICT,
                 ERROR_REASON_OVERLOADED ->
                 true;
             case ERROR_REASON_NO_SESSION ->

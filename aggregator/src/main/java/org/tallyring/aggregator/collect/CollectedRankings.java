@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.RangePublication.Metric;
 import org.tallyring.aggregator.merge.RangePart;
@@ -143,7 +143,7 @@ public final class CollectedRankings {
       }
       return held;
     });
-    Predicate<RankingKey> covered = covered(selected, response);
+    ToLongFunction<RankingKey> covered = covered(selected, response);
     List<String> errors = new ArrayList<>();
     received.forEach((rangeId, collected) -> {
       try {
@@ -158,18 +158,22 @@ public final class CollectedRankings {
     return errors;
   }
 
-  private static Predicate<RankingKey> covered(
+  private static ToLongFunction<RankingKey> covered(
       Set<RankingKey> selected, CollectTopKResponse response) {
     boolean selective = response.getSelective();
     Set<Long> uids = Set.copyOf(response.getCovered().getUidsList());
-    return key -> (!selective || selected.contains(key)) && uids.contains(key.namespaceUid());
+    Map<Long, Long> revisions = response.getCovered().getMetricsRevisionsMap();
+    return key ->
+        (!selective || selected.contains(key)) && uids.contains(key.namespaceUid())
+            ? revisions.getOrDefault(key.namespaceUid(), 0L)
+            : RangePublication.NOT_COVERED;
   }
 
   private void accept(
       String shardId,
       int rangeId,
       @Nullable RangeVersion requested,
-      Predicate<RankingKey> covered,
+      ToLongFunction<RankingKey> covered,
       CollectedRange collected) {
     long epoch = collected.getVersion().getEpoch();
     RangePublication held = ranges.get(rangeId);
@@ -202,17 +206,19 @@ public final class CollectedRankings {
     List<RangePart> parts = new ArrayList<>();
     long[] confirmedAt = {nanoClock.getAsLong()};
     RankingKey key = RankingKey.of(window);
-    boolean[] covered = {true};
+    long[] revision = {0};
     Coverage coverage =
         forEachUsable((rangeId, held) -> {
           parts.add(held.part(window));
-          covered[0] &= held.covers(key);
+          long own = held.covered().applyAsLong(key);
+          revision[0] =
+              parts.size() == 1 || own == revision[0] ? own : RangePublication.NOT_COVERED;
           if (held.confirmedAtNanos() - confirmedAt[0] < 0) {
             confirmedAt[0] = held.confirmedAtNanos();
           }
         });
     return new OpenWindow(
-        parts, coverage, covered[0], changesBefore, confirmedAt[0] + MAX_AGE.toNanos());
+        parts, coverage, revision[0], changesBefore, confirmedAt[0] + MAX_AGE.toNanos());
   }
 
   /** Whether a read is still valid: nothing has changed, and none of its parts has expired. */

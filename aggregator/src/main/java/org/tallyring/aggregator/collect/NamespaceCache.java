@@ -5,9 +5,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.MetricErrors;
@@ -156,9 +158,10 @@ public final class NamespaceCache implements AutoCloseable {
     return definitions.getOrDefault(name, NamespaceDefinition.newBuilder().setName(name).build());
   }
 
-  /** Caches a definition that a shard has just returned. */
+  /** Caches a definition that a shard has just returned, unless a later one has overtaken it. */
   public void put(NamespaceDefinition definition) {
-    definitions.put(definition.getName(), definition);
+    definitions.merge(
+        definition.getName(), definition, (cached, read) -> isLater(cached, read) ? cached : read);
     fresh.putIfAbsent(definition.getName(), CompletableFuture.completedFuture(null));
   }
 
@@ -184,23 +187,36 @@ public final class NamespaceCache implements AutoCloseable {
   private CompletableFuture<Void> reloadAll(Set<String> names) {
     CompletableFuture<Void> reloaded = new CompletableFuture<>();
     loop.schedule(() -> reloaded.complete(null), MAX_RELOAD_WAIT);
+    Map<String, @Nullable NamespaceDefinition> before = new HashMap<>();
+    names.forEach(name -> before.put(name, definitions.get(name)));
     var _ =
         calls
             .toAny(
                 AdminServiceGrpc.getListNamespacesMethod(),
-                ListNamespacesRequest.newBuilder().addAllNames(names).build(),
+                ListNamespacesRequest.newBuilder()
+                    .addAllNames(names)
+                    .setRequireLatest(true)
+                    .build(),
                 TIMEOUT,
                 ShardCalls.Retry.SAFE)
-            .thenAccept(response -> replace(names, response))
+            .thenAccept(response -> replace(before, response))
             // After a failure, stale definitions are used until the next refresh.
             .whenComplete((done, failure) -> reloaded.complete(null));
     return reloaded;
   }
 
-  private void replace(Set<String> names, ListNamespacesResponse response) {
+  /** Spares the entries that have changed since the request, because they may be more recent. */
+  private void replace(
+      Map<String, @Nullable NamespaceDefinition> before, ListNamespacesResponse response) {
     Map<String, NamespaceDefinition> newer = new HashMap<>();
     response.getNamespacesList().forEach(definition -> newer.put(definition.getName(), definition));
-    names.forEach(name -> definitions.compute(name, (key, stale) -> newer.get(name)));
+    before.forEach((name, then) ->
+        definitions.compute(
+            name, (key, cached) -> Objects.equals(cached, then) ? newer.get(name) : cached));
+  }
+
+  private static boolean isLater(NamespaceDefinition one, NamespaceDefinition other) {
+    return one.getUid() == other.getUid() && one.getRevision() > other.getRevision();
   }
 
   private static boolean hasMetric(NamespaceDefinition definition, String metric) {

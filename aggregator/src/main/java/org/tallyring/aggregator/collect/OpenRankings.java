@@ -50,7 +50,7 @@ public final class OpenRankings {
 
     Merged(OpenWindow window, MergedTopK topK, long lastReadRound) {
       this.window = window;
-      this.open = new Open(topK, window.coverage(), window.covered());
+      this.open = new Open(topK, window.coverage(), window.metricsRevision());
       this.lastReadRound = lastReadRound;
     }
   }
@@ -74,9 +74,10 @@ public final class OpenRankings {
    * The merged top keys of a window.
    *
    * @param coverage the ranges that contributed
-   * @param covered whether all of them publish this ranking; otherwise it must not be served
+   * @param metricsRevision that of the definitions with which it may be served; negative unless all
+   *     ranges publish this ranking, and for the same one
    */
-  public record Open(MergedTopK topK, Coverage coverage, boolean covered) {}
+  public record Open(MergedTopK topK, Coverage coverage, long metricsRevision) {}
 
   /** Returns the merged ranking of a window that was open when the ranges published it. */
   public Open read(WindowKey window) {

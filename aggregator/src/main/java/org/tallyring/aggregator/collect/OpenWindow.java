@@ -8,12 +8,16 @@ import org.tallyring.aggregator.merge.RangePart;
  *
  * @param parts one per contributing range, even if it has no keys
  * @param coverage the ranges that contributed
- * @param covered whether all of them publish this ranking
+ * @param metricsRevision see {@link OpenRankings.Open}
  * @param changes the modification count of {@link CollectedRankings} before this was read
  * @param validUntilNanos when the first part expires, on the aggregator's monotonic clock
  */
 record OpenWindow(
-    List<RangePart> parts, Coverage coverage, boolean covered, long changes, long validUntilNanos) {
+    List<RangePart> parts,
+    Coverage coverage,
+    long metricsRevision,
+    long changes,
+    long validUntilNanos) {
 
   /** Compares the parts by identity. */
   boolean hasSameParts(List<RangePart> others) {

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.tallyring.aggregator.merge.RangePart;
 import org.tallyring.aggregator.merge.RankedCounts;
@@ -28,7 +28,8 @@ import org.tallyring.topology.window.WindowKey;
  * @param rankings the rankings of the open windows
  * @param nothing the empty part returned for a window without counts
  * @param lateCorrections the number of corrections to final windows, by metric
- * @param covered whether a ranking is known to be current
+ * @param covered for a ranking that is known to be current, the {@code metrics_revisions} of its
+ *     namespace; otherwise {@link #NOT_COVERED}
  */
 record RangePublication(
     String shardId,
@@ -39,13 +40,15 @@ record RangePublication(
     Map<WindowKey, RangePart> rankings,
     RangePart nothing,
     Map<Metric, Long> lateCorrections,
-    Predicate<RankingKey> covered) {
+    ToLongFunction<RankingKey> covered) {
+
+  static final long NOT_COVERED = -1;
 
   record Metric(long namespaceUid, String name) {}
 
   /** Creates a publication from a full collection response. */
   static RangePublication complete(
-      String shardId, CollectedRange collected, Predicate<RankingKey> covered, long nowNanos) {
+      String shardId, CollectedRange collected, ToLongFunction<RankingKey> covered, long nowNanos) {
     return new RangePublication(
         shardId,
         collected.getVersion(),
@@ -65,7 +68,8 @@ record RangePublication(
   }
 
   /** Returns a copy with a delta from the same owner applied. */
-  RangePublication changed(CollectedRange collected, Predicate<RankingKey> covered, long nowNanos) {
+  RangePublication changed(
+      CollectedRange collected, ToLongFunction<RankingKey> covered, long nowNanos) {
     boolean complete =
         completeAtNanos == confirmedAtNanos && version.equals(collected.getVersion());
     return new RangePublication(
@@ -96,7 +100,7 @@ record RangePublication(
 
   /** Whether this has the current state of a ranking, and of its metric's late corrections. */
   boolean covers(RankingKey key) {
-    return covered.test(key);
+    return covered.applyAsLong(key) != NOT_COVERED;
   }
 
   long epoch() {

@@ -101,7 +101,13 @@ final class CachedScans {
         !RequestChecks.isPaged(plan.request())
             && !RequestChecks.hasRanks(plan.request())
             && plan.request().getKeysCount() == 0;
-    ScanRequest built = request.setNamespace(namespace.getName()).setReuse(!cached).build();
+    ScanRequest built =
+        request
+            .setNamespace(namespace.getName())
+            .setNamespaceUid(namespace.getUid())
+            .setMetricsRevision(Namespaces.metricsRevision(namespace))
+            .setReuse(!cached)
+            .build();
     Duration lifetime =
         settled
             ? FINAL_LIFETIME

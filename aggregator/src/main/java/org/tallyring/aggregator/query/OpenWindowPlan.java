@@ -16,6 +16,7 @@ import org.tallyring.aggregator.merge.Quality;
 import org.tallyring.aggregator.merge.RankedCounts;
 import org.tallyring.proto.internal.v1.Interval;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -80,7 +81,8 @@ final class OpenWindowPlan {
         new WindowKey(
             plan.namespace().getUid(), plan.metric().getName(), level, interval.getStartMillis());
     OpenRankings.Open open = rankings.read(window);
-    if (!open.covered() || open.coverage().isEmpty()) {
+    if (open.metricsRevision() != Namespaces.metricsRevision(plan.namespace())
+        || open.coverage().isEmpty()) {
       return Optional.empty();
     }
     MergedTopK merged = open.topK();

@@ -51,6 +51,9 @@ public final class Queries {
    */
   private static final int MAX_ROUNDS = 6;
 
+  /** Maximum attempts to plan a query with the definition that the shards have. */
+  private static final int MAX_PLANS = 4;
+
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
   private final InstantSource clock;
@@ -205,15 +208,24 @@ public final class Queries {
       Consumer<@Nullable LongSupplier> onCollected,
       CompletableFuture<?> abandoned) {
     onCollected.accept(null);
-    return CompletableFuture.completedFuture(request)
-        .thenCompose(this::plan)
-        .thenCompose(plan ->
-            lookUp(plan, abandoned)
-                .orElseGet(() ->
-                    freshRankings(plan)
-                        .thenCompose(
-                            fresh -> scan(plan, sample, onCollected, abandoned, MAX_ROUNDS)))
-                .thenApply(response -> ResultScales.add(plan, OmittedTies.addNote(plan, response))))
+    Function<QueryPlan, CompletableFuture<QueryResponse>> scanned =
+        plan ->
+            freshRankings(plan)
+                .thenCompose(fresh -> scan(plan, sample, onCollected, abandoned, MAX_ROUNDS));
+    return planned(
+            request,
+            plan ->
+                lookUp(plan, abandoned)
+                    // Only a scan tells whether the shard or this cache has an outdated metric.
+                    .map(lookup ->
+                        lookup.thenCompose(response ->
+                            response.getLabel().getScale() == plan.metric().getScale()
+                                ? lookup
+                                : scanned.apply(plan)))
+                    .orElseGet(() -> scanned.apply(plan))
+                    .thenApply(
+                        response -> ResultScales.add(plan, OmittedTies.addNote(plan, response))),
+            MAX_PLANS)
         .thenApply(response -> {
           if (!RequestChecks.allowsPartial(request)) {
             requireComplete(response.getLabel());
@@ -221,6 +233,26 @@ public final class Queries {
           }
           return response;
         });
+  }
+
+  /** Plans and executes a query, and again if a shard reports that its definition is outdated. */
+  private CompletableFuture<QueryResponse> planned(
+      QueryRequest request,
+      Function<QueryPlan, CompletableFuture<QueryResponse>> execution,
+      int attempts) {
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(this::plan)
+        .thenCompose(plan ->
+            execution
+                .apply(plan)
+                .exceptionallyCompose(failure ->
+                    attempts > 1
+                            && Errors.reasonOf(failure)
+                                == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT
+                        ? namespaces
+                            .reload(plan.namespace().getName())
+                            .thenCompose(reloaded -> planned(request, execution, attempts - 1))
+                        : CompletableFuture.failedFuture(failure)));
   }
 
   /** Ranks use nothing that is collected, so they do not keep the shards publishing. */

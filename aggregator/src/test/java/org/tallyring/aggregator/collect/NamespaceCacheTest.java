@@ -62,6 +62,16 @@ final class NamespaceCacheTest {
   }
 
   @Test
+  void keepsTheLaterOfTwoChangesWhoseResponsesArriveOutOfOrder() {
+    NamespaceDefinition.Builder shop = namespaces.resolve("shop", "").join().toBuilder();
+
+    namespaces.put(shop.setRevision(3).build());
+    namespaces.put(shop.setRevision(2).build());
+
+    assertThat(namespaces.known("shop").getRevision()).isEqualTo(3);
+  }
+
+  @Test
   void doesNotRefreshWhileIdle() {
     assertThat(uidOfShop()).isEqualTo(1);
     loop.advance(PERIOD.multipliedBy(2));

@@ -179,7 +179,9 @@ public final class BackupCommand extends ReportCommand {
 
   private List<NamespaceDefinition> namespaces() {
     List<NamespaceDefinition> namespaces =
-        NamespacePages.all(request -> callAdmin(stub -> stub.listNamespaces(request)));
+        NamespacePages.all(request ->
+            callAdmin(
+                stub -> stub.listNamespaces(request.toBuilder().setRequireLatest(true).build())));
     // Every cluster has the default namespace. The list omits those in which the caller has no
     // role.
     if (namespaces.stream()

@@ -149,4 +149,12 @@ public final class Namespaces {
         ? null
         : zone.getName();
   }
+
+  /**
+   * Definitions with the same uid and this value agree on which metric a name stands for, and so on
+   * its scale. It is 0 until a metric is deleted, so that most changes leave it alone.
+   */
+  public static long metricsRevision(NamespaceDefinition namespace) {
+    return namespace.getDeletedMetricsCount() == 0 ? 0 : namespace.getRevision();
+  }
 }

@@ -42,11 +42,13 @@ final class NamespaceAdmin {
   private final ShardRouting routing;
   private final NamespaceEditor editor;
   private final Corrections corrections;
+  private final ExecutorService blocking;
 
   NamespaceAdmin(
       AdminEndpoint admin, ShardRouting routing, OwnerCalls owners, ExecutorService blocking) {
     this.admin = admin;
     this.routing = routing;
+    this.blocking = blocking;
     editor =
         new NamespaceEditor(
             routing.coordination.namespaces(), () -> routing.watch.view().namespaces().size());
@@ -68,12 +70,13 @@ final class NamespaceAdmin {
     ClusterWatch watch = routing.watch;
     returningDefinition(
         AdminServiceGrpc.getGetNamespaceMethod(),
-        request -> namespaces.find(request.getName(), List.of()));
+        request -> namespaces.findLatest(request.getName()));
     admin.unary(
         AdminServiceGrpc.getListNamespacesMethod(),
         request ->
-            CompletableFuture.completedFuture(
-                NamespaceListing.of(watch.view().namespaces(), request)));
+            namespaces
+                .latest(request.getRequireLatest())
+                .thenApplyAsync(all -> NamespaceListing.of(all, request), blocking));
     var usage =
         new NamespaceUsageReader(
             routing.shard.id(), watch, namespaces, routing.ranges, routing.peers);

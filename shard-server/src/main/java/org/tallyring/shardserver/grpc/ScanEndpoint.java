@@ -8,7 +8,9 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.view.RangeScans;
@@ -39,6 +41,13 @@ final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
     }
     return namespaces
         .findWithMetric(request.getNamespace(), request.getPlan().getColumns(0).getMetric())
+        .thenCompose(seen -> namespaces.expect(seen, each -> isPlannedWith(each, request)))
         .thenCompose(namespace -> scans.merged(namespace, request, cancelled));
+  }
+
+  private static boolean isPlannedWith(NamespaceDefinition namespace, ScanRequest request) {
+    return request.getNamespaceUid() == 0
+        || (request.getNamespaceUid() == namespace.getUid()
+            && request.getMetricsRevision() == Namespaces.metricsRevision(namespace));
   }
 }

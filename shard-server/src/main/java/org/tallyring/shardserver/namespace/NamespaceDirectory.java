@@ -2,9 +2,11 @@ package org.tallyring.shardserver.namespace;
 
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -13,7 +15,9 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.peer.Calls;
@@ -25,6 +29,11 @@ import org.tallyring.topology.window.BucketWidth;
  * so it also finds definitions that were just created through another shard.
  */
 public final class NamespaceDirectory {
+
+  /** How long a listing waits for ZooKeeper, so that operators still get one during an outage. */
+  private static final Duration CONFIRM_TIMEOUT = Duration.ofMillis(500);
+
+  private static final Duration REQUIRED_CONFIRM_TIMEOUT = Duration.ofSeconds(5);
 
   private final ClusterWatch watch;
   private final NamespaceStore store;
@@ -52,6 +61,51 @@ public final class NamespaceDirectory {
       return CompletableFuture.completedFuture(seen);
     }
     return findStored(wanted).thenApply(Versioned::value);
+  }
+
+  /**
+   * Returns all definitions, with every change that was acknowledged before the call.
+   *
+   * @param required whether to fail if the store does not confirm that, and not return the view
+   */
+  public CompletableFuture<NamespaceCatalog> latest(boolean required) {
+    return (required
+            ? Calls.mapStoreFailure(watch.confirmedView(REQUIRED_CONFIRM_TIMEOUT))
+            : watch.confirmedView(CONFIRM_TIMEOUT).exceptionally(unconfirmed -> watch.view()))
+        .thenApply(ClusterView::namespaces);
+  }
+
+  /** Looks a name up in the {@link #latest} definitions; fails like {@link #find}. */
+  public CompletableFuture<NamespaceDefinition> findLatest(String name) {
+    String wanted = name.isEmpty() ? Namespaces.DEFAULT : name;
+    return latest(/* required= */ false)
+        .thenApply(all -> all.get(wanted))
+        .thenCompose(found ->
+            found == null
+                ? findStored(wanted).thenApply(Versioned::value)
+                : CompletableFuture.completedFuture(found));
+  }
+
+  /**
+   * Returns the definition that a caller expects. Reads the store only if the one seen is another.
+   *
+   * @return fails with SNAPSHOT_CONFLICT if the stored one is another too
+   */
+  public CompletableFuture<NamespaceDefinition> expect(
+      NamespaceDefinition seen, Predicate<NamespaceDefinition> expected) {
+    if (expected.test(seen)) {
+      return CompletableFuture.completedFuture(seen);
+    }
+    return findStored(seen.getName())
+        .thenApply(stored -> {
+          if (!expected.test(stored.value())) {
+            throw Errors.of(
+                Code.ABORTED,
+                ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
+                "namespace " + seen.getName() + " was modified concurrently. Retry");
+          }
+          return stored.value();
+        });
   }
 
   /** Reads a definition from the store, bypassing the view; fails like {@link #find}. */

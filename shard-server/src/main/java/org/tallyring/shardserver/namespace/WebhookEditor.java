@@ -129,7 +129,7 @@ public final class WebhookEditor {
   /** Lists a namespace's webhooks with their delivery status. */
   public CompletableFuture<ListWebhooksResponse> list(ListWebhooksRequest request) {
     return directory
-        .find(request.getNamespace(), List.of())
+        .findLatest(request.getNamespace())
         .thenCompose(found ->
             Calls.mapStoreFailure(
                 progress(request)

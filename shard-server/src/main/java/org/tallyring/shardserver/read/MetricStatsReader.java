@@ -23,8 +23,9 @@ public final class MetricStatsReader {
   }
 
   public CompletableFuture<GetMetricStatsResponse> stats(GetMetricStatsRequest request) {
-    return namespaces
-        .find(request.getNamespace(), List.of())
+    return (request.getLocalOnly()
+            ? namespaces.find(request.getNamespace(), List.of())
+            : namespaces.findLatest(request.getNamespace()))
         .thenCompose(namespace -> stats(namespace, request.getLocalOnly()));
   }
 

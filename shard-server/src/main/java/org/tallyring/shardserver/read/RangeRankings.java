@@ -17,6 +17,7 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;
 import org.tallyring.proto.internal.v1.CoveredNamespaces;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.engine.query.RankingFloors;
@@ -167,6 +168,13 @@ public final class RangeRankings {
             .setSelective(floors.selected() != null);
     Set<Long> uids = uidsOf(floors.selected());
     Set<Long> covered = new HashSet<>(uids);
+    // Before the ranges are read: a metric is recreated only after they have dropped the old one.
+    for (NamespaceDefinition namespace : namespaces.get().unsorted()) {
+      long revision = Namespaces.metricsRevision(namespace);
+      if (revision != 0 && uids.contains(namespace.getUid())) {
+        response.getCoveredBuilder().putMetricsRevisions(namespace.getUid(), revision);
+      }
+    }
     return RangeFanOut.fromEach(
         ranges.all(),
         range -> range.published(floors, uids),
@@ -179,7 +187,10 @@ public final class RangeRankings {
                   published.rankings(),
                   known.get(range.rangeId())));
         },
-        () -> response.setCovered(CoveredNamespaces.newBuilder().addAllUids(covered)).build());
+        () ->
+            response
+                .mergeCovered(CoveredNamespaces.newBuilder().addAllUids(covered).build())
+                .build());
   }
 
   /** The namespaces to publish. A restore reveals its uid only after every range has its counts. */

@@ -97,12 +97,7 @@ public final class RangeBackups {
     Predicate<NamespaceDefinition> matches =
         each -> each.getUid() == expected.getUid() && each.getRevision() == expected.getRevision();
     NamespaceDefinition seen = namespaces.find(expected.getName(), List.of()).join();
-    NamespaceDefinition found =
-        matches.test(seen) ? seen : namespaces.findStored(expected.getName()).join().value();
-    if (!matches.test(found)) {
-      throw NamedSnapshots.conflict("namespace " + expected.getName());
-    }
-    return found;
+    return namespaces.expect(seen, matches).join();
   }
 
   /** Sends the namespaces of one call. */

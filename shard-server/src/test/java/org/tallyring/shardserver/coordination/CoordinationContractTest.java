@@ -20,6 +20,7 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
@@ -73,6 +74,21 @@ public abstract class CoordinationContractTest extends CoordinationFixture {
       version = get(claims.compareAndSet(0, version, claimed)).version();
 
       assertThat(get(get(reader.currentEpochs()).of(0))).isEqualTo(epoch);
+    }
+  }
+
+  @Test
+  void aConfirmedViewHasEveryEarlierChangeOfANamespace() {
+    ClusterWatch reader = connect().watch();
+    NamespaceStore store = connect().namespaces();
+    for (long uid = 1; uid <= 30; uid++) {
+      NamespaceDefinition shop =
+          NamespaceDefinition.newBuilder().setName("shop").setUid(uid).build();
+      Versioned<NamespaceDefinition> stored = get(store.compareAndSet(Versioned.ABSENT, shop));
+      assertThat(get(reader.confirmedView(Waits.TIMEOUT)).namespaces()).containsEntry("shop", shop);
+
+      get(store.delete(stored));
+      assertThat(get(reader.confirmedView(Waits.TIMEOUT)).namespaces()).doesNotContainKey("shop");
     }
   }
 

@@ -11,11 +11,13 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -62,6 +64,11 @@ final class EventWatchTest {
   private static final class ManualView implements ClusterWatch {
     private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
     private volatile ClusterView view = of("one", "two");
+
+    @Override
+    public CompletableFuture<ClusterView> confirmedView(Duration timeout) {
+      return CompletableFuture.completedFuture(view);
+    }
 
     static ClusterView of(String... owners) {
       TreeMap<String, Member> members = new TreeMap<>();

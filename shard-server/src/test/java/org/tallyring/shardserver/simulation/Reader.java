@@ -130,7 +130,7 @@ final class Reader {
    */
   long readRanking(List<KeyHistory> keys) {
     OpenRankings.Open open = cluster.aggregator.rankings.read(WINDOW);
-    if (!open.covered() || !open.coverage().isComplete()) {
+    if (open.metricsRevision() < 0 || !open.coverage().isComplete()) {
       return 0;
     }
     RankedCounts ranking = open.topK().ranking();

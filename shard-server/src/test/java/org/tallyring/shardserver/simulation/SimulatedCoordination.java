@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -182,6 +183,11 @@ final class SimulatedCoordination implements Coordination, ClusterWatch, Members
   @Override
   public ClusterView view() {
     return view;
+  }
+
+  @Override
+  public CompletableFuture<ClusterView> confirmedView(Duration timeout) {
+    return request(READS, () -> session.watch().confirmedView(timeout));
   }
 
   @Override

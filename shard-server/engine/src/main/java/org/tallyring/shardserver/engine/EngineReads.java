@@ -248,6 +248,11 @@ public final class EngineReads {
     return definition == null ? UNDEFINED : definition.getRevision();
   }
 
+  /** Increases whenever a new definition may have removed counts. */
+  public long redefinitions() {
+    return state.redefinitions;
+  }
+
   public ScanReads scans() {
     return new ScanReads(state);
   }

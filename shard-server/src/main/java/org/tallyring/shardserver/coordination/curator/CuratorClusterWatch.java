@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination.curator;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
@@ -51,6 +53,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   private final ScheduledExecutorService executor;
   private final ReconnectGuard guard;
   private final ViewDecoder decoder;
+  private final NodeWatch namespaces;
   private final List<NodeWatch> watches;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean publishScheduled = new AtomicBoolean();
@@ -77,6 +80,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     // old assignment would make this shard fence the new owners of its former ranges.
     NodeWatch assignment = watch(paths.assignment());
     guard.refreshBeforeTrusting(assignment);
+    namespaces = watch(paths.namespaces());
     // Snapshots are not in a view, but the guard observes them.
     watches =
         List.of(
@@ -85,7 +89,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
             assignment,
             watch(paths.ranges()),
             watch(paths.maintenance()),
-            watch(paths.namespaces()),
+            namespaces,
             watch(paths.snapshots()));
   }
 
@@ -120,6 +124,28 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   @Override
   public ClusterView view() {
     return view;
+  }
+
+  @Override
+  public CompletableFuture<ClusterView> confirmedView(Duration timeout) {
+    CompletableFuture<ClusterView> confirmed = new CompletableFuture<>();
+    Runnable fail =
+        () -> confirmed.completeExceptionally(new CoordinationException("cannot confirm the view"));
+    if (!guard.isTrusted() || executor.isShutdown()) {
+      fail.run();
+      return confirmed;
+    }
+    var _ = executor.schedule(fail, timeout.toNanos(), TimeUnit.NANOSECONDS);
+    namespaces.afterEarlierChanges(() ->
+        executor.execute(() -> {
+          if (publishScheduled.get()) {
+            publish();
+          }
+          if (guard.isTrusted()) {
+            confirmed.complete(view);
+          }
+        }));
+    return confirmed;
   }
 
   @Override

@@ -43,7 +43,9 @@ final class NodeWatch implements AutoCloseable {
   private final String root;
   private final BiConsumer<String, Optional<ChildData>> listener;
   private final PersistentWatcher watcher;
-  private final CompletableFuture<Void> loaded = new CompletableFuture<>();
+
+  /** Incomplete from each connect until its reload has ended. */
+  private volatile CompletableFuture<Void> loaded = new CompletableFuture<>();
 
   /** The reported zxid of each path. A version would not reveal that a node was recreated. */
   private final Map<String, Long> zxids = new ConcurrentHashMap<>();
@@ -62,9 +64,34 @@ final class NodeWatch implements AutoCloseable {
   /** Starts watching. Completes when all existing nodes have been reported. */
   CompletableFuture<Void> start() {
     watcher.getListenable().addListener(this::changed);
-    watcher.getResetListenable().addListener(() -> send(client::getChildren, root, this::reload));
+    watcher.getResetListenable().addListener(this::reset);
     watcher.start();
     return loaded;
+  }
+
+  private void reset() {
+    if (loaded.isDone()) {
+      loaded = new CompletableFuture<>();
+    }
+    send(client::getChildren, root, this::reload);
+  }
+
+  /**
+   * Runs an action once every change before this call has been reported; never after a failure. The
+   * events of those changes precede the response to the sync. The reads that they start precede the
+   * next request.
+   */
+  void afterEarlierChanges(Runnable action) {
+    send(
+        client::sync,
+        root,
+        synced ->
+            send(
+                client::checkExists,
+                root,
+                read -> {
+                  var _ = loaded.thenRun(action);
+                }));
   }
 
   private void changed(WatchedEvent event) {

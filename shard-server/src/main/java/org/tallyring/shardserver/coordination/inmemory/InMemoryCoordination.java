@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.coordination.inmemory;
 
 import com.google.protobuf.ByteString;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -231,6 +232,15 @@ public final class InMemoryCoordination
     dispatch(() -> {
       viewListeners.add(listener);
       Listeners.call(listener, view);
+    });
+  }
+
+  @Override
+  public CompletableFuture<ClusterView> confirmedView(Duration timeout) {
+    return request(() -> {
+      synchronized (cluster) {
+        return CompletableFuture.completedFuture(cluster.view());
+      }
     });
   }
 

@@ -42,6 +42,7 @@ public final class RangeQueries {
   private @Nullable PublishedRankings latest;
   private RankingFloors latestFloors = RankingFloors.NO_FLOORS;
   private Set<Long> latestCovered = Set.of();
+  private long latestRedefinitions;
   private boolean ended;
 
   /**
@@ -115,10 +116,12 @@ public final class RangeQueries {
             .filter(engine.reads()::isCurrent)
             .filter(uid -> !engine.reads().hasExpiredOpenWindow(uid, now))
             .collect(Collectors.toSet());
-    if (!latestCovered.containsAll(covered)) {
-      // The last publication may be older than a restore.
+    if (!latestCovered.containsAll(covered)
+        || latestRedefinitions != engine.reads().redefinitions()) {
+      // The last publication may be older than a restore, or than the deletion of a metric.
       latest = null;
     }
+    latestRedefinitions = engine.reads().redefinitions();
     latestCovered = covered;
     return new RangeHandle.Publication(epoch, rankings(floors), covered);
   }
