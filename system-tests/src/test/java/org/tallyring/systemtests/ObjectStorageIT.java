@@ -264,6 +264,14 @@ final class ObjectStorageIT {
                   .stdout())
           .startsWith("a\t2");
 
+      var exported = store.list("");
+      tally.succeed("namespace delete shop");
+      tally.succeed("namespace create shop --metrics orders");
+      String export = "--namespace shop --format parquet --to s3://backups/lake --endpoint ";
+      assertThat(tally.run("export", (export + s3.endpoint()).split(" ")).stderr())
+          .contains("add --replace");
+      assertThat(store.list("")).isEqualTo(exported);
+
       Tally.Outcome invalid =
           tally.run("backup", "--to", "s3://missing/x", "--endpoint", "ftp://user:hidden@host");
       assertThat(invalid.exitCode()).isEqualTo(2);
