@@ -68,7 +68,8 @@ public final class Admission {
     Check eventIds = new EventIdCheck(dryRun);
     checks =
         List.of(
-            // First, so that the retry of an admitted batch is never rejected.
+            // First, so that the retry of an admitted batch is never rejected. The checks of limits
+            // rely on that when they set not_duplicate.
             sessions,
             this::checkSize,
             this::noteRecovered,

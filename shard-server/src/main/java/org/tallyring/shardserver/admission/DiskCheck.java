@@ -13,6 +13,7 @@ record DiskCheck(Supplier<Optional<DiskShortage>> disks) implements Check {
     DiskShortage shortage = disks.get().orElse(null);
     return shortage == null
         ? null
-        : batch.respond(BatchResponses.diskFull(shortage, batch.submission()));
+        : batch.respond(
+            BatchResponses.diskFull(shortage, batch.submission()).setNotDuplicate(true));
   }
 }

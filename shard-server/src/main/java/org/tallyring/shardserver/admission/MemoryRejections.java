@@ -51,7 +51,9 @@ final class MemoryRejections {
   }
 
   Verdict reject(Candidate batch, boolean byQuota) {
-    Verdict rejected = batch.respond(BatchResponses.noMemory(byQuota, explain(batch, byQuota)));
+    Verdict rejected =
+        batch.respond(
+            BatchResponses.noMemory(byQuota, explain(batch, byQuota)).setNotDuplicate(true));
     pipeline.advanceTime();
     return rejected;
   }

@@ -27,7 +27,8 @@ final class RateCheck implements Check {
     return nanos == 0
         ? null
         : batch.respond(
-            BatchResponses.busy(namespace, NamespaceLimit.MAX_RATE, Duration.ofNanos(nanos)));
+            BatchResponses.busy(namespace, NamespaceLimit.MAX_RATE, Duration.ofNanos(nanos))
+                .setNotDuplicate(true));
   }
 
   @Override

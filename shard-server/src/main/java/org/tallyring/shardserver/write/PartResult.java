@@ -96,7 +96,10 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
           == ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT) {
         outcomes.settle(rows, RowOutcome.ROW_OUTCOME_REJECTED, response.getError());
       } else {
-        outcomes.settle(rows, notRecorded(request), response.getError());
+        outcomes.settle(
+            rows,
+            hasNotCounted() ? RowOutcome.ROW_OUTCOME_LEFT_OUT : notRecorded(request),
+            response.getError());
       }
       return;
     }
@@ -164,7 +167,10 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
             RowOutcome.ROW_OUTCOME_IN_DOUBT,
             BatchResponses.inDoubt("an earlier attempt may have counted").getError());
       }
-      outcomes.settle(part.increments(), outcomeOfRejection(error, request), error);
+      outcomes.settle(
+          part.increments(),
+          hasNotCounted() ? RowOutcome.ROW_OUTCOME_LEFT_OUT : outcomeOfRejection(error, request),
+          error);
       return;
     }
     if (!request.getPartial() && response.getInvalidIncrementsCount() > 0) {
@@ -203,6 +209,11 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       outcomes.reject(increment, reason, RangeBatch.inRequest(message, row, increment));
     }
     skip(part.increments(), request, outcomes);
+  }
+
+  /** Whether the range has ruled out an earlier call, and no attempt of this one may be delayed. */
+  private boolean hasNotCounted() {
+    return response.getNotDuplicate() && !wasInDoubt;
   }
 
   /**

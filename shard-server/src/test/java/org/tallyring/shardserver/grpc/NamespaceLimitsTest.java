@@ -7,16 +7,21 @@ import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import com.google.protobuf.TextFormat.ParseException;
 import io.grpc.Context;
 import io.grpc.Status.Code;
 import io.grpc.internal.testing.StreamRecorder;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
@@ -87,6 +92,33 @@ final class NamespaceLimitsTest {
     admin.setNamespaceLimits(SetNamespaceLimitsRequest.newBuilder().addRemoved("max_rate").build());
     cluster.tell();
     assertThat(record(key(0)).getApplied()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"max_memory: 1", "max_rate: 1"})
+  void aRequestWithAnIdThatALimitRejectsIsNotInDoubt(String limits) throws ParseException {
+    limit(TextFormat.parse(limits, NamespaceLimits.class).toBuilder());
+    RecordRequest.Builder request = RecordRequest.newBuilder().setOutcomesByRow(true);
+    // The rate limit is then overdrawn by a minute.
+    for (int row = 0; row < 61; row++) {
+      request.addIncrementsBuilder().setKey(key(0)).setMetric("clicks");
+    }
+    RecordRequest first = request.setRequestId(ShardCluster.session(1)).build();
+    assertThat(counters.record(first).getApplied()).isEqualTo(61);
+
+    AtomicInteger ids = new AtomicInteger(1);
+    RecordResponse rejected =
+        await()
+            .until(
+                () ->
+                    counters.record(
+                        request.setRequestId(ShardCluster.session(ids.incrementAndGet())).build()),
+                RecordResponse::hasError);
+
+    assertThat(Errors.reasonOf(rejected.getError()))
+        .isEqualTo(ErrorReason.ERROR_REASON_NAMESPACE_BUSY);
+    assertThat(rejected.getOutcomesList()).containsOnly(RowOutcome.ROW_OUTCOME_LEFT_OUT);
+    assertThat(counters.record(first).getDuplicate()).isEqualTo(61);
   }
 
   @Test
