@@ -71,7 +71,7 @@ public final class Namespaces {
    *     metric may have more labels after these
    * @throws TallyringException if a name is invalid (BAD_NAME, BAD_LABEL), the namespace does not
    *     exist (NAMESPACE_NOT_FOUND), the metric exists with another strategy or other labels
-   *     (NAMESPACE_EXISTS), or no response arrives before the deadline
+   *     (METRIC_EXISTS), or no response arrives before the deadline
    */
   public void createMetric(String namespace, String metric, String... labels) {
     createMetric(namespace, metric, MetricOptions.defaults().labels(labels));
@@ -81,7 +81,7 @@ public final class Namespaces {
    * As {@link #createMetric(String, String, String...)}, with a scale or a minimum.
    *
    * @throws TallyringException also if an option is out of bounds (BAD_PARAMETER), or the metric
-   *     exists with another scale or minimum (NAMESPACE_EXISTS)
+   *     exists with another scale or minimum (METRIC_EXISTS)
    */
   public void createMetric(String namespace, String metric, MetricOptions options) {
     Arguments.reject(

@@ -133,7 +133,7 @@ final class ClientReadsIT {
         .isInstanceOfSatisfying(
             TallyringException.class,
             failure ->
-                assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_NAMESPACE_EXISTS));
+                assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_METRIC_EXISTS));
   }
 
   @Test

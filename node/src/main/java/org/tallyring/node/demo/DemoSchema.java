@@ -76,7 +76,8 @@ final class DemoSchema {
       create.run();
       return true;
     } catch (TallyringException e) {
-      if (e.reason() != ErrorReason.ERROR_REASON_NAMESPACE_EXISTS) {
+      if (e.reason() != ErrorReason.ERROR_REASON_NAMESPACE_EXISTS
+          && e.reason() != ErrorReason.ERROR_REASON_METRIC_EXISTS) {
         throw e;
       }
       return false;

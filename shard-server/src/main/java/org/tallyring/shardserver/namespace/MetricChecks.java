@@ -61,9 +61,9 @@ final class MetricChecks {
     return Errors.invalid(ErrorReason.ERROR_REASON_BAD_STRATEGY, field, violation);
   }
 
-  /** The error for a namespace or a metric that exists with another definition. */
+  /** The error for a metric that exists with another definition. */
   static StatusRuntimeException exists(String message) {
-    return Errors.of(Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_NAMESPACE_EXISTS, message);
+    return Errors.of(Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_METRIC_EXISTS, message);
   }
 
   /** Rejects a different strategy, labels, scale or minimum for an existing metric. */

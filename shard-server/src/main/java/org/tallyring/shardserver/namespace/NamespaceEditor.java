@@ -2,6 +2,7 @@ package org.tallyring.shardserver.namespace;
 
 import com.google.common.collect.Iterables;
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Random;
@@ -121,7 +122,7 @@ public final class NamespaceEditor {
               withoutOmittedSettings(stored.value(), wanted, completed);
           comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
           if (!userFields(comparable).equals(userFields(completed))) {
-            throw MetricChecks.exists(
+            throw exists(
                 "namespace "
                     + wanted.getName()
                     + " already exists with another definition. Use another name, or"
@@ -166,14 +167,19 @@ public final class NamespaceEditor {
     for (MetricDefinition metric : wanted.getMetricsList()) {
       int index = metricIndex(stored, metric.getName());
       if (index < 0) {
-        throw MetricChecks.exists(
+        throw exists(
             "namespace "
                 + stored.getName()
                 + " already exists without the metric "
                 + metric.getName()
                 + ". Use another name, or add the metric with `tally metric create`");
       }
-      MetricChecks.checkSame(stored.getMetrics(index), metric);
+      try {
+        MetricChecks.checkSame(stored.getMetrics(index), metric);
+      } catch (StatusRuntimeException differs) {
+        // Callers that create a namespace handle one reason, whichever part of it differs.
+        throw exists(Errors.toProto(differs).getMessage());
+      }
     }
     NamespaceDefinition.Builder rest =
         stored.toBuilder().clearMetrics().addAllMetrics(wanted.getMetricsList());
@@ -184,6 +190,11 @@ public final class NamespaceEditor {
       rest.clearWebhooks();
     }
     return rest.build();
+  }
+
+  /** The error for a namespace that exists with another definition. */
+  static StatusRuntimeException exists(String message) {
+    return Errors.of(Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_NAMESPACE_EXISTS, message);
   }
 
   /** Clears the server-managed fields, leaving those that users set. */

@@ -64,7 +64,7 @@ final class TimeZones {
     String storedName = stored.getTimeZone().getName();
     String name = wanted.getTimeZone().getName();
     if (wanted.hasTimeZone() && !name.equals(storedName)) {
-      throw MetricChecks.exists(
+      throw NamespaceEditor.exists(
           "namespace "
               + stored.getName()
               + " already exists with "

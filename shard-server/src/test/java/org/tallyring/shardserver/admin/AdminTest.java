@@ -126,6 +126,23 @@ final class AdminTest {
   }
 
   @Test
+  void theReasonOfAConflictNamesWhatTheCallCreates() {
+    create(SHOP);
+    MetricDefinition.Builder other = SHOP.getMetrics(0).toBuilder().setScale(2);
+
+    assertRejected(
+        Code.ALREADY_EXISTS,
+        ErrorReason.ERROR_REASON_METRIC_EXISTS,
+        () ->
+            admin.createMetric(
+                CreateMetricRequest.newBuilder().setNamespace("shop").setMetric(other).build()));
+    assertRejected(
+        Code.ALREADY_EXISTS,
+        ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
+        () -> create(SHOP.toBuilder().setMetrics(0, other).build()));
+  }
+
+  @Test
   void aNamespaceWithoutMetricsGetsTheMetricClicks() {
     assertThat(metrics(create(NamespaceDefinition.newBuilder().setName("shop").build())))
         .containsExactly("clicks");
