@@ -1,6 +1,7 @@
 package org.tallyring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -9,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -294,6 +298,31 @@ final class ReplayTest {
         .isEmpty();
     assertThat(replay(file, "--key k --time utc --namespace tokyo").err()).isEmpty();
     assertThat(replay(file, "--key k --time local").err()).isEmpty();
+
+    Map<String, List<String>> mapping = Map.of("key", List.of("k"), "time", List.of("t"));
+    String local = "{\"k\":\"a\",\"t\":\"2024-12-01T09:00:00\"}";
+    assertThatThrownBy(() -> read("tokyo", mapping, null, local))
+        .hasMessageContaining("has no offset, and the namespace uses Asia/Tokyo");
+    assertThat(read("tokyo", mapping, ZoneId.of("Asia/Tokyo"), local))
+        .containsExactly(click("a", Instant.parse("2024-12-01T00:00:00Z").toEpochMilli()));
+    assertThat(read("default", mapping, null, local))
+        .containsExactly(click("a", Instant.parse("2024-12-01T09:00:00Z").toEpochMilli()));
+  }
+
+  @Test
+  void theDefaultNowCountsARowWithoutATime() throws IOException {
+    Path file = Files.writeString(directory.resolve("f.csv"), "k,t\na,\na,2024-12-01T09:00:00Z\n");
+    Map<String, List<String>> mapping =
+        Map.of("key", List.of("k"), "time", List.of("t"), "default", List.of("t=now"));
+
+    assertThat(replay(file, "--key k --time t --default t=now").out())
+        .isEqualTo("recorded 2, duplicate 0, rejected 0\n");
+    assertThat(read("default", mapping, null, "{\"k\":\"a\",\"t\":null}"))
+        .containsExactly(click("a", 7));
+    for (String other : List.of("--time k", "--changes debezium")) {
+      assertThat(replay(file, "--key k --time t --default t=now " + other).err())
+          .contains("--default t=now cannot be used with");
+    }
   }
 
   @Test
@@ -324,44 +353,46 @@ final class ReplayTest {
 
   @Test
   void eachLineItemOfAMessageIsAnIncrement() {
+    Map<String, List<String>> mapping = Map.of("key", List.of("items.sku"));
+
+    assertThat(read("default", mapping, null, "{\"items\":[{\"sku\":\"a\"}]}"))
+        .containsExactly(click("a", 7));
+    assertThat(read("default", mapping, null, "{\"items\":[{\"sku\":\"a\"},{\"sku\":\"b\"}]}"))
+        .containsExactly(click("a", 7), click("b", 7));
+  }
+
+  private static Increment click(String key, long timeMillis) {
+    return Increment.builder("clicks", key).eventTimeMillis(timeMillis).build();
+  }
+
+  /** Reads a valid message whose timestamp is 7. */
+  private List<Increment> read(
+      String namespace, Map<String, List<String>> mapping, @Nullable ZoneId zone, String message) {
     List<String> notes = new ArrayList<>();
     StringWriter rejected = new StringWriter();
     HostPort server = HostPort.parse("server", cluster.address());
-    InputColumns columns =
-        MappingOptions.parse(Map.of("key", List.of("items.sku")), name -> "--" + name);
+    InputColumns columns = MappingOptions.parse(mapping, name -> "--" + name);
     ReplayPlan plan =
         ReplayPlan.of(
-            columns,
-            /* timeFormat= */ null,
-            ZoneOffset.UTC,
-            /* metric= */ null,
-            NewMetrics.DEFAULT);
+            columns, /* timeFormat= */ null, zone, /* metric= */ null, NewMetrics.DEFAULT);
     ReplayTarget target =
         new ReplayTarget(
             server,
             Timeouts.DEFAULT,
             Login.NONE,
-            "default",
+            namespace,
             null,
             false,
             Duration.ofSeconds(30),
             notes::add);
     try (ServerConnection connection = ServerConnection.to(server, Timeouts.DEFAULT, Login.NONE)) {
       Rejections rejections = new Rejections(rejected::write);
-      MessageReader reader = new MessageReader(plan, target, connection, rejections, notes::add);
-
-      assertThat(read(reader, "{\"items\":[{\"sku\":\"a\"}]}"))
-          .containsExactly(Increment.builder("clicks", "a").eventTimeMillis(7).build());
-      assertThat(read(reader, "{\"items\":[{\"sku\":\"a\"},{\"sku\":\"b\"}]}"))
-          .containsExactly(
-              Increment.builder("clicks", "a").eventTimeMillis(7).build(),
-              Increment.builder("clicks", "b").eventTimeMillis(7).build());
+      List<Increment> increments =
+          new MessageReader(plan, target, connection, rejections, notes::add)
+              .read("topic-0", 1, message.getBytes(StandardCharsets.UTF_8), 7, new HashMap<>());
+      assertThat(rejected.toString()).isEmpty();
+      return increments;
     }
-    assertThat(rejected.toString()).isEmpty();
-  }
-
-  private static List<Increment> read(MessageReader reader, String message) {
-    return reader.read("topic-0", 1, message.getBytes(StandardCharsets.UTF_8), 7, new HashMap<>());
   }
 
   private Shell.Outcome replay(Path file, String options) {

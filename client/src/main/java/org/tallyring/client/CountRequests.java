@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import org.tallyring.client.recording.Row;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
 import org.tallyring.proto.v1.ErrorReason;
@@ -90,8 +91,8 @@ record CountRequests(String namespace) {
       SeriesPeriod.of(
           step,
           BucketWidth.MINUTE,
-          ProtoTimes.millis(WindowSelection.timestamp(start)),
-          ProtoTimes.millis(WindowSelection.timestamp(end)));
+          ProtoTimes.millis(QueryTimes.of(start)),
+          ProtoTimes.millis(QueryTimes.of(end)));
     } catch (IllegalArgumentException invalid) {
       Arguments.reject(ErrorReason.ERROR_REASON_BAD_WINDOW, invalid.getMessage());
     }
@@ -113,8 +114,8 @@ record CountRequests(String namespace) {
             .setMetric(metric)
             .setKey(Arguments.key(key))
             .setStep(step)
-            .setStartTime(WindowSelection.timestamp(start))
-            .setEndTime(WindowSelection.timestamp(end))
+            .setStartTime(QueryTimes.of(start))
+            .setEndTime(QueryTimes.of(end))
             .build();
     return new ReadRequest<>(
         "series",

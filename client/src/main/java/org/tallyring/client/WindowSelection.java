@@ -10,6 +10,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.v1.Align;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Window;
@@ -71,7 +72,7 @@ public final class WindowSelection {
 
   /** The window that contains {@code time}. */
   public static WindowSelection at(WindowLevel level, Instant time) {
-    return new WindowSelection(of(level).setTime(timestamp(time)).build());
+    return new WindowSelection(of(level).setTime(QueryTimes.of(time)).build());
   }
 
   /** The week, quarter or year that is in progress. */
@@ -86,7 +87,7 @@ public final class WindowSelection {
 
   /** The week, quarter or year that contains {@code time}. */
   public static WindowSelection at(CalendarPeriod period, Instant time) {
-    return new WindowSelection(of(period).setTime(timestamp(time)).build());
+    return new WindowSelection(of(period).setTime(QueryTimes.of(time)).build());
   }
 
   /**
@@ -101,7 +102,7 @@ public final class WindowSelection {
           "end: " + end + " (expected: after the start, " + start + ")");
     }
     return new WindowSelection(
-        since(start).selector.toBuilder().setEndTime(timestamp(end)).build());
+        since(start).selector.toBuilder().setEndTime(QueryTimes.of(end)).build());
   }
 
   /**
@@ -119,7 +120,8 @@ public final class WindowSelection {
 
   /** The date range from {@code start} until now. */
   public static WindowSelection since(Instant start) {
-    return new WindowSelection(WindowSelector.newBuilder().setStartTime(timestamp(start)).build());
+    return new WindowSelection(
+        WindowSelector.newBuilder().setStartTime(QueryTimes.of(start)).build());
   }
 
   /** The date range from the start of a day in the namespace's time zone until now. */
@@ -145,7 +147,7 @@ public final class WindowSelection {
    * @throws TallyringException with BAD_WINDOW if the length is below 1 ms or above 400 days
    */
   public static WindowSelection lastUntil(Duration length, Instant end) {
-    return new WindowSelection(span(length).setTime(timestamp(end)).build());
+    return new WindowSelection(span(length).setTime(QueryTimes.of(end)).build());
   }
 
   /**
@@ -195,7 +197,7 @@ public final class WindowSelection {
       return new WindowSelection(selector.setCurrent(true).build());
     }
     try {
-      return new WindowSelection(selector.setTime(timestamp(instant(at))).build());
+      return new WindowSelection(selector.setTime(QueryTimes.of(instant(at))).build());
     } catch (DateTimeException malformed) {
       throw TallyringException.definite(
           ErrorReason.ERROR_REASON_BAD_WINDOW, "at: " + at + AT_RULE, malformed);
@@ -281,13 +283,6 @@ public final class WindowSelection {
           "last: " + length + " (expected: " + TimeSelection.SPAN_RULE + ")");
     }
     return WindowSelector.newBuilder().setLast(ProtoTimes.duration(length));
-  }
-
-  static Timestamp timestamp(Instant time) {
-    return Timestamp.newBuilder()
-        .setSeconds(time.getEpochSecond())
-        .setNanos(time.getNano())
-        .build();
   }
 
   private static WindowSelector.Builder of(WindowLevel level) {

@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.grpc;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
@@ -50,11 +52,16 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   @Override
   public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> observer) {
-    UnaryReply.of(counts(request), observer);
+    try {
+      UnaryReply.of(counts(request), observer);
+    } catch (StatusRuntimeException invalid) {
+      observer.onError(invalid);
+    }
   }
 
   /** Serves GetCounts. Must run on the thread that handles the call. */
   public CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
+    QueryTimes.check(request.getWindow());
     return calls.toAny(
         CounterServiceGrpc.getGetCountsMethod(),
         request,
@@ -67,6 +74,13 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
 
   @Override
   public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
+    try {
+      QueryTimes.check("start_time", request.hasStartTime(), request.getStartTime());
+      QueryTimes.check("end_time", request.hasEndTime(), request.getEndTime());
+    } catch (StatusRuntimeException invalid) {
+      observer.onError(invalid);
+      return;
+    }
     UnaryReply.of(
         calls.toAny(
             CounterServiceGrpc.getGetSeriesMethod(),

@@ -5,7 +5,6 @@ import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +102,8 @@ public final class KafkaCommand extends ConsoleCommand {
       description = "The format of --time, as in `tally replay`. Default: detected.")
   private @Nullable String timeFormat;
 
+  @Mixin private TimeZoneOption timeZone = new TimeZoneOption();
+
   @Option(names = "--create", description = "Create the namespace and metrics if they are missing.")
   private boolean create;
 
@@ -133,7 +134,7 @@ public final class KafkaCommand extends ConsoleCommand {
   public void run() {
     InputColumns mapping = columns.columns(metric);
     ReplayPlan plan =
-        ReplayPlan.of(mapping, timeFormat, ZoneOffset.UTC, metric, created.parse(mapping, metric));
+        ReplayPlan.of(mapping, timeFormat, timeZone.zone(), metric, created.parse(mapping, metric));
     TopicStart start = start();
     ReplayTarget target = target();
     AvroRecords avro =

@@ -120,7 +120,7 @@ final class ReplayColumns {
       names = "--default",
       paramLabel = "COLUMN=VALUE",
       description =
-          "The value of a column where it is missing, null or empty: discount=0. Repeatable.")
+          "The value of a column where it is missing, null or empty: discount=0, or paid_at=now for the time. Repeatable.")
   private List<String> defaults = new ArrayList<>();
 
   /**

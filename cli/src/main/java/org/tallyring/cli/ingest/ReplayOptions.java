@@ -3,8 +3,6 @@ package org.tallyring.cli.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
-import java.time.DateTimeException;
-import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
@@ -111,13 +109,7 @@ final class ReplayOptions {
       })
   private @Nullable String timeFormat;
 
-  @Option(
-      names = "--time-zone",
-      paramLabel = "ZONE",
-      description =
-          "The time zone of times without an offset, for example Europe/Berlin or"
-              + " -07:00. Default: UTC, unless the namespace has a zone; then such times need this option.")
-  private @Nullable String timeZone;
+  @Mixin private TimeZoneOption timeZone = new TimeZoneOption();
 
   @Option(
       names = "--metric",
@@ -150,7 +142,9 @@ final class ReplayOptions {
     InputColumns mapping = columns.columns(metric);
     RowOptions rowOptions =
         rows.options(
-            mapping.rows().where(), period, Objects.requireNonNullElse(zone(), ZoneOffset.UTC));
+            mapping.rows().where(),
+            period,
+            Objects.requireNonNullElse(timeZone.zone(), ZoneOffset.UTC));
     if (format == ReplayFormat.ITEMS) {
       rejectForFormat(mapping.given().stream().map(ColumnRef::option).findFirst().orElse(null));
       rejectForFormat(timeFormat == null ? null : "--time-format");
@@ -181,7 +175,7 @@ final class ReplayOptions {
         delimiter(),
         !noHeader,
         timeFormat,
-        zone(),
+        timeZone.zone(),
         metric,
         encoding.charset(),
         sheet,
@@ -209,19 +203,6 @@ final class ReplayOptions {
   private void rejectForFormat(@Nullable String given) {
     if (given != null && format != null) {
       throw CliException.usage(given + " cannot be used with --format " + format.optionText());
-    }
-  }
-
-  private @Nullable ZoneId zone() {
-    if (timeZone == null) {
-      return null;
-    }
-    try {
-      ZoneId zone = ZoneId.of(timeZone);
-      return zone.normalized().equals(ZoneOffset.UTC) ? ZoneOffset.UTC : zone;
-    } catch (DateTimeException e) {
-      throw CliException.usage(
-          "--time-zone", timeZone, "a zone such as Europe/Berlin, or an offset such as -07:00");
     }
   }
 

@@ -15,6 +15,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
@@ -137,8 +138,8 @@ final class ExportedRankings {
             .setRequireComplete(true)
             .setWindow(
                 WindowSelector.newBuilder()
-                    .setStartTime(ProtoTimes.timestamp(startMillis))
-                    .setEndTime(ProtoTimes.timestamp(last.endMillis())))
+                    .setStartTime(QueryTimes.of(startMillis))
+                    .setEndTime(QueryTimes.of(last.endMillis())))
             .build();
     try {
       return connection
@@ -334,7 +335,7 @@ final class ExportedRankings {
   }
 
   private static WindowSelector selector(MetricWindow window) {
-    Timestamp time = ProtoTimes.timestamp(window.startMillis());
+    Timestamp time = QueryTimes.of(window.startMillis());
     return WindowSelector.newBuilder()
         .setWindow(Windows.window(window.level()))
         .setTime(time)

@@ -51,10 +51,7 @@ final class FileRows implements RowHandler {
   }
 
   @Override
-  public void row(RawRow given) {
-    boolean isDatedByOption =
-        options.times().at() != null && given.time() != null && given.time().isBlank();
-    RawRow row = isDatedByOption ? given.withoutTime() : given;
+  public void row(RawRow row) {
     lastLine = row.line();
     rows++;
     effects.passed();

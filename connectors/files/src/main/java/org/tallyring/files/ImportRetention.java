@@ -12,7 +12,7 @@ import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
-import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -182,8 +182,7 @@ final class ImportRetention {
             .setNamespace(namespace.getName())
             .setMetric(metric)
             .setK(1)
-            .setWindow(
-                WindowSelector.newBuilder().setWindow(level).setTime(ProtoTimes.timestamp(time)))
+            .setWindow(WindowSelector.newBuilder().setWindow(level).setTime(QueryTimes.of(time)))
             .build();
     try {
       connection.call(

@@ -145,7 +145,8 @@ public final class MessageReader {
     return new RowParser(
         from,
         () -> LineSpan.NONE,
-        TimeFormat.ofMessages(plan.timeFormat(), plan.zone(), plan.columns().changes()),
+        TimeFormat.ofMessages(
+            plan.timeFormat(), plan.timeZone(), metrics.timeZone(), plan.columns().changes()),
         amounts,
         normalizer,
         rejections.sink(from, rows::add));

@@ -4,6 +4,7 @@ import java.time.DateTimeException;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
@@ -46,14 +47,9 @@ final class OptionEffects {
     if (plan.columns().rows().times().hasLocal()
         && plan.timeZone() == null
         && namespaceZone != null) {
-      throw unknownZone("--at, --start or --end");
+      throw ConnectorException.invalid(
+          TimeFormat.missingOffset("--at, --start or --end", namespaceZone));
     }
-  }
-
-  private ConnectorException unknownZone(String time) {
-    return ConnectorException.invalid(
-        "%s has no offset, and the namespace uses %s. Add --time-zone %2$s for local times, or --time-zone UTC"
-            .formatted(time, namespaceZone));
   }
 
   /** Reports the given options that the format of a file does not use. */
@@ -90,7 +86,9 @@ final class OptionEffects {
       if (!usedZone && dependsOnZone(time, actual, probe)) {
         usedZone = true;
         if (assumed) {
-          throw unknownZone(file + ": the time " + time.strip());
+          throw ConnectorException.invalid(
+              TimeFormat.missingOffset(
+                  file + ": the time " + time.strip(), Objects.requireNonNull(namespaceZone)));
         }
       }
     };

@@ -48,6 +48,10 @@ public final class AmountParser {
     this.numbers = new NumberReader(columns);
   }
 
+  InputColumns columns() {
+    return columns;
+  }
+
   /** Sets the reader for the rows of the next file. */
   public void readWith(NumberReader reader) {
     numbers = reader;

@@ -114,6 +114,11 @@ public record InputColumns(
     return !nulls.isEmpty() && nulls.contains(cell.strip()) ? "" : cell;
   }
 
+  /** Whether a row whose time is empty is valid, as a row without a time is. */
+  boolean isTimeOptional() {
+    return rows.times().at() != null || (time != null && "".equals(time.fallback()));
+  }
+
   /** Whether the records have numbers, and do not only count 1 each. */
   public boolean hasNumbers() {
     return delta != null || !amounts.isEmpty();

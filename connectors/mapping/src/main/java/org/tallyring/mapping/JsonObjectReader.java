@@ -273,6 +273,8 @@ final class JsonObjectReader implements JsonEvents {
       advice =
           "; count such rows with --default %1$s=none, or skip them with --where %1$s!="
               .formatted(column.text());
+    } else if (index == TIME && columns.clock() == null && !expectsChanges) {
+      advice = "; to count such rows on arrival, add --default " + column.text() + "=now";
     }
     return column.text() + ": missing (expected: a string or a number" + advice + ")";
   }

@@ -150,6 +150,16 @@ public final class MappingOptions {
         throw new MappingException(
             option, value, "one default per column, and none for the event id");
       }
+      if (parts[1].equals("now")
+          && (column.equals(columns.time()) || column.equals(columns.clock()))) {
+        // A change event could not subtract its old row from the windows in which that counted.
+        if (columns.clock() != null || columns.changes()) {
+          throw new MappingException(
+              "%s %s cannot be used with %s or with separate date and time columns"
+                  .formatted(option, value, spelling.apply("changes")));
+        }
+        return new ColumnRef(column.option(), name, "");
+      }
       return new ColumnRef(
           column.option(),
           name,

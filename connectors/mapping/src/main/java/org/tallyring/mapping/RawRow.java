@@ -65,11 +65,6 @@ public record RawRow(
         .collect(Collectors.joining("|"));
   }
 
-  /** The same row, as if the input had no column of times. */
-  public RawRow withoutTime() {
-    return new RawRow(line, keyParts, null, amounts, eventId, user, labels);
-  }
-
   /** The same row, with a function applied to each part of its key. */
   public RawRow withKey(UnaryOperator<String> change) {
     return new RawRow(

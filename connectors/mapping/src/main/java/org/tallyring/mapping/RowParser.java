@@ -145,8 +145,13 @@ public final class RowParser implements RowHandler {
 
   private @Nullable Long time(@Nullable String time) throws InvalidRow {
     try {
-      Long millis = timeFormat == null || time == null ? null : timeFormat.millis(time);
-      if (millis != null && EpochUnits.isZeroTime(millis)) {
+      if (timeFormat == null
+          || time == null
+          || (time.isBlank() && amounts.columns().isTimeOptional())) {
+        return null;
+      }
+      long millis = timeFormat.millis(time);
+      if (EpochUnits.isZeroTime(millis)) {
         throw new DateTimeException("time: " + time + " " + EpochUnits.ZERO_TIME);
       }
       return millis;

@@ -1,6 +1,7 @@
 package org.tallyring.proto.time;
 
 import java.time.Instant;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,17 @@ public final class EpochUnits {
   public static final String ZERO_TIME =
       "is 0001-01-01, the value of an unset time in Go and .NET (expected: the time of the event)";
 
+  /** What other languages and databases give for an unset time. Each is also a real time. */
+  private static final Set<Long> UNSET =
+      Set.of(
+          0L, // A default number, and a JavaScript Date in grpc-js.
+          -1L, // Kafka and C.
+          -6_795_364_578_871L, // Go's zero time, as UnixNano() / 1e6.
+          Instant.parse("1601-01-01T00:00:00Z").toEpochMilli(), // Windows.
+          Instant.parse("1753-01-01T00:00:00Z").toEpochMilli(), // SqlDateTime.MinValue.
+          Instant.parse("1899-12-30T00:00:00Z").toEpochMilli(), // OLE, Delphi and spreadsheets.
+          Instant.parse("1900-01-01T00:00:00Z").toEpochMilli()); // SQL Server.
+
   private EpochUnits() {}
 
   /** Returns whether a time is the start of the year 1 in any zone, or that time in seconds. */
@@ -30,16 +42,26 @@ public final class EpochUnits {
     return (millis > YEAR_ONE - day && millis < YEAR_ONE + day) || millis == YEAR_ONE / 1000;
   }
 
+  /** Returns whether a number is a valid time, but more likely unset or in seconds. */
+  public static boolean isDoubtful(long millis) {
+    // The first test spares current times the lookup.
+    return (millis <= 0 && UNSET.contains(millis)) || looksLikeSeconds(millis);
+  }
+
   /** Returns whether a number that should be milliseconds looks like seconds. */
-  public static boolean looksLikeSeconds(long millis) {
+  private static boolean looksLikeSeconds(long millis) {
     return millis >= FROM_SECONDS && millis < TO_SECONDS;
   }
 
   /**
    * Returns a hint about the apparent unit, such as {@code looks like seconds, of
-   * 2026-12-01T10:00:00Z}; null if the number matches no other unit than milliseconds.
+   * 2026-12-01T10:00:00Z}; null if the number matches no other unit than milliseconds, and is not
+   * the value of an unset time.
    */
   public static @Nullable String mistaken(long millis) {
+    if (UNSET.contains(millis)) {
+      return "is the value of an unset time";
+    }
     if (looksLikeSeconds(millis)) {
       return text("seconds", millis);
     }

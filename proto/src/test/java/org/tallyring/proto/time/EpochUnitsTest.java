@@ -24,8 +24,8 @@ final class EpochUnitsTest {
   @ParameterizedTest
   @ValueSource(
       longs = {
-        0,
-        -1,
+        1,
+        -2,
         946_684_799,
         4_102_444_800L,
         -1_796_119_200,
@@ -40,7 +40,7 @@ final class EpochUnitsTest {
 
   @Test
   void onlySecondsLookLikeSeconds() {
-    assertThat(EpochUnits.looksLikeSeconds(1_796_119_200)).isTrue();
-    assertThat(EpochUnits.looksLikeSeconds(1_796_119_200_000L)).isFalse();
+    assertThat(EpochUnits.isDoubtful(1_796_119_200)).isTrue();
+    assertThat(EpochUnits.isDoubtful(1_796_119_200_000L)).isFalse();
   }
 }

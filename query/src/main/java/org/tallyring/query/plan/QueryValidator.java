@@ -24,6 +24,7 @@ import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
@@ -79,6 +80,7 @@ public final class QueryValidator {
    * @throws io.grpc.StatusRuntimeException with the reason why it is invalid
    */
   public static QueryPlan validate(QueryRequest request, NamespaceDefinition namespace) {
+    QueryTimes.check(request.getWindow());
     return new QueryValidator(request, namespace).plan();
   }
 

@@ -17,6 +17,7 @@ import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.time.QueryTimes;
 import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.Align;
 import org.tallyring.proto.v1.Anomalies;
@@ -227,7 +228,7 @@ final class QueryParameters {
 
   private static Timestamp time(String name, String text, String rule) {
     try {
-      return ProtoTimes.timestamp(TimeText.parse(text).toEpochMilli());
+      return QueryTimes.of(TimeText.parse(text).toEpochMilli());
     } catch (DateTimeException malformed) {
       throw badWindow(name, text, TimeText.expected(text, rule));
     }

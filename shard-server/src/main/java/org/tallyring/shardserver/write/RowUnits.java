@@ -34,8 +34,8 @@ import org.tallyring.topology.name.KeyRules;
 
 /**
  * Converts the numbers of increments to the minor units of their metrics, and detects event times
- * in seconds. The shard converts them, because it uses the same definition to record them, and a
- * writer need not be allowed to read definitions.
+ * that are unset or in seconds. The shard converts them, because it uses the same definition to
+ * record them, and a writer need not be allowed to read definitions.
  */
 final class RowUnits {
 
@@ -148,7 +148,9 @@ final class RowUnits {
       return invalid(increment);
     }
     long time = increment.getEventTimeMillis();
-    if (!request.getAllowEarly1970() && EpochUnits.looksLikeSeconds(time)) {
+    if (increment.hasEventTimeMillis()
+        && !request.getAllowEarly1970()
+        && EpochUnits.isDoubtful(time)) {
       throw invalid(
           ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
           row,

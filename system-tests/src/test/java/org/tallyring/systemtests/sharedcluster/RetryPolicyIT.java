@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -13,9 +15,16 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
@@ -43,6 +53,8 @@ import org.tallyring.topology.range.RangeTable;
 final class RetryPolicyIT {
 
   @RegisterExtension static final Processes processes = new Processes();
+
+  private static final String ENVOY_ATTEMPT = "x-envoy-attempt-count";
 
   /**
    * Retries a request with an event id conflict. Its first attempt fails although its other rows
@@ -110,6 +122,59 @@ final class RetryPolicyIT {
       }
 
       assertThat(cluster.api().counts(shop.name(), "clicks", List.of(key))).containsEntry(key, 3L);
+    }
+  }
+
+  @Test
+  void aRetryOfAServiceMeshCountsOnceOrIsRejected() throws Exception {
+    try (Standalone cluster = Standalone.shared(processes);
+        HttpClient http = HttpClient.newHttpClient()) {
+      Tenant shop = new Tenant(cluster).create("'metrics':['clicks']");
+      URI events =
+          URI.create("http://" + cluster.address() + "/v1/namespaces/" + shop.name() + "/events");
+      List<String> outcomes = new ArrayList<>();
+      for (String attempt : List.of("1", "2")) {
+        Metadata mark = new Metadata();
+        mark.put(Metadata.Key.of(ENVOY_ATTEMPT, Metadata.ASCII_STRING_MARSHALLER), attempt);
+        var stub =
+            cluster
+                .api()
+                .counters()
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(mark));
+        for (String eventId : List.of("", "1")) {
+          RecordRequest request =
+              RecordRequest.newBuilder()
+                  .setNamespace(shop.name())
+                  .addIncrements(click("grpc", eventId))
+                  .build();
+          try {
+            outcomes.add("applied " + stub.record(request).getApplied());
+          } catch (StatusRuntimeException rejected) {
+            outcomes.add(Errors.reasonOf(rejected).name());
+          }
+        }
+        for (String key : List.of("", "request-1")) {
+          HttpRequest request =
+              HttpRequest.newBuilder(events)
+                  .header(ENVOY_ATTEMPT, attempt)
+                  .header("idempotency-key", key)
+                  .POST(BodyPublishers.ofString("{\"key\":\"rest\",\"metric\":\"clicks\"}"))
+                  .build();
+          JsonNode body =
+              new ObjectMapper().readTree(http.send(request, BodyHandlers.ofString()).body());
+          // An error with `applied` would say that the write has not counted.
+          outcomes.add(
+              body.has("applied")
+                  ? "applied " + body.get("applied")
+                  : body.path("reason").asText());
+        }
+      }
+
+      assertThat(outcomes.subList(0, 4)).containsOnly("applied 1");
+      assertThat(outcomes.subList(4, 8))
+          .containsExactly("ERROR_REASON_BAD_SESSION", "applied 0", "BAD_SESSION", "applied 0");
+      assertThat(cluster.api().counts(shop.name(), "clicks", List.of("grpc", "rest")))
+          .isEqualTo(Map.of("grpc", 2L, "rest", 2L));
     }
   }
 

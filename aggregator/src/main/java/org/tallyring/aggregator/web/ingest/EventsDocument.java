@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
+import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
@@ -22,6 +23,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.PercentDecoder;
+import org.tallyring.mapping.time.TimeFormat;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
@@ -71,16 +73,37 @@ public final class EventsDocument {
           // Otherwise February 30 would be parsed as February 28.
           .withResolverStyle(ResolverStyle.STRICT);
 
+  /** The times of that format that have no offset. */
+  private static final Pattern LOCAL_TIME =
+      Pattern.compile("\\d{4}-\\d\\d-\\d\\d[Tt]? ?[\\d:.]+ ?");
+
   private EventsDocument() {}
 
-  /** Parses a body of events in this format. */
-  static SentEvents read(EventsBody body) {
+  /** Whether an event's {@code time} has no offset, so that its meaning depends on a zone. */
+  static boolean hasLocalTime(EventsBody body) {
+    return body.objects().stream()
+        .map(event -> event.path("time"))
+        .anyMatch(EventsDocument::isLocal);
+  }
+
+  private static boolean isLocal(JsonNode time) {
+    return time.isTextual() && LOCAL_TIME.matcher(time.textValue()).matches();
+  }
+
+  /**
+   * Parses a body of events in this format.
+   *
+   * @param local the zone of times without an offset. If it is null, they are in UTC, or invalid if
+   *     the namespace has a zone
+   * @param namespaceZone null for UTC
+   */
+  static SentEvents read(EventsBody body, @Nullable ZoneId local, @Nullable String namespaceZone) {
     SentEvents.Builder sent = new SentEvents.Builder();
     List<JsonNode> objects = body.objects();
     for (int i = 0; i < objects.size(); i++) {
       JsonNode object = objects.get(i);
       String at = body.alone() ? "" : "[" + i + "]";
-      sent.add(i, () -> event(at, object, body.alone()));
+      sent.add(i, () -> event(at, object, body.alone(), local, namespaceZone));
     }
     return sent.build(objects.size(), body.alone() ? objects.get(0).get("request_id") : null);
   }
@@ -140,12 +163,18 @@ public final class EventsDocument {
         .setNamespace(namespace)
         .setOutcomesByRow(true)
         .setMajorUnits(true)
-        // Numeric times are checked for a wrong unit here, and strings are unambiguous.
+        // Numeric times are checked for a wrong unit or an unset value here, and strings are
+        // unambiguous.
         .setAllowEarly1970(true);
   }
 
   /** Parses one event. {@code at} is its position in error messages. */
-  static Increment event(String at, JsonNode event, boolean alone) {
+  static Increment event(
+      String at,
+      JsonNode event,
+      boolean alone,
+      @Nullable ZoneId local,
+      @Nullable String namespaceZone) {
     if (!event.isObject()) {
       throw bad(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -190,7 +219,14 @@ public final class EventsDocument {
     new EventAmounts(prefix, event).addTo(increment);
     JsonNode time = optionalField(event, "time");
     if (time != null) {
-      increment.setEventTimeMillis(time(prefix + "time", time));
+      increment.setEventTimeMillis(time(prefix + "time", time, local));
+      if (local == null && namespaceZone != null && isLocal(time)) {
+        throw bad(
+            ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
+            prefix + "time",
+            ForeignEvents.withParameterNames(
+                TimeFormat.missingOffset(time.textValue(), namespaceZone)));
+      }
     }
     JsonNode user = optionalField(event, "user");
     if (user != null) {
@@ -296,7 +332,8 @@ public final class EventsDocument {
     return value.textValue();
   }
 
-  static long time(String field, JsonNode value) {
+  /** Parses a time, which is in UTC if it has no offset and {@code local} is null. */
+  static long time(String field, JsonNode value, @Nullable ZoneId local) {
     boolean isNumber = value.isFloatingPointNumber() || value.isIntegralNumber();
     if (isNumber && value.canConvertToLong()) {
       // Some senders write integers with a decimal point, or fractions of a millisecond.
@@ -309,7 +346,11 @@ public final class EventsDocument {
     }
     if (value.isTextual()) {
       try {
-        return OffsetDateTime.parse(value.textValue(), TIME).toInstant().toEpochMilli();
+        OffsetDateTime time = OffsetDateTime.parse(value.textValue(), TIME);
+        return (local != null && isLocal(value)
+                ? time.atZoneSimilarLocal(local).toInstant()
+                : time.toInstant())
+            .toEpochMilli();
       } catch (DateTimeException | ArithmeticException notATime) {
         throw badTime(field, value.toString());
       }

@@ -23,6 +23,7 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.access.Role;
+import org.tallyring.access.UnsafeRetries;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
@@ -107,9 +108,14 @@ public final class EventsResource {
         return record(context, fields, namespace, ignored, /* segment= */ false);
       }
       EventsBody events = EventsBody.of(body, bytes);
-      return ForeignEvents.isForeign(fields, events)
+      return ForeignEvents.isForeign(fields, events) || EventsDocument.hasLocalTime(events)
           ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
-          : record(context, fields, namespace, EventsDocument.read(events), /* segment= */ false);
+          : record(
+              context,
+              fields,
+              namespace,
+              EventsDocument.read(events, ForeignEvents.zone(fields), null),
+              /* segment= */ false);
     } catch (StatusRuntimeException rejection) {
       return unsent(context, rejection);
     }
@@ -190,7 +196,11 @@ public final class EventsResource {
             context,
             parameters,
             namespace,
-            metrics -> new ForeignEvents(parameters, metrics).read(body, allSegment))
+            body,
+            metrics ->
+                allSegment || ForeignEvents.isForeign(parameters, body)
+                    ? new ForeignEvents(parameters, metrics).read(body, allSegment)
+                    : EventsDocument.read(body, ForeignEvents.zone(parameters), metrics.timeZone()))
         .thenApply(sent -> record(context, parameters, namespace, sent, segment))
         .exceptionally(failure -> unsent(context, Errors.unwrap(failure)))
         .thenCompose(Function.identity());
@@ -201,9 +211,11 @@ public final class EventsResource {
       ServiceRequestContext context,
       Parameters parameters,
       String namespace,
+      EventsBody body,
       Function<MappedMetrics, SentEvents> mapping) {
     // Events that count 1 each mean the same for every metric, and without a time in every zone.
-    if (Stream.of("delta", "amount", "changes", "time").noneMatch(parameters.all()::containsKey)) {
+    if (Stream.of("delta", "amount", "changes", "time").noneMatch(parameters.all()::containsKey)
+        && !EventsDocument.hasLocalTime(body)) {
       return CompletableFuture.completedFuture(
           mapping.apply(new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null)));
     }
@@ -259,6 +271,11 @@ public final class EventsResource {
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
     RecordRequest request = caller.writesBlind(namespace) ? Marks.blind(unmarked) : unmarked;
+    if (UnsafeRetries.isRetry(context.request().headers()::get) && UnsafeRetries.lacksId(request)) {
+      meterUnsent(ErrorReason.ERROR_REASON_BAD_SESSION);
+      // An error without counts tells the sender that the write is in doubt.
+      return RecordedEvents.failure(context, UnsafeRetries.rejection());
+    }
     Duration timeout = timeout(context);
     OrderHeaders.add(context, request, namespaces);
     if (sent.malformed().size() == sent.increments().size()) {

@@ -91,7 +91,9 @@ final class ForeignEvents {
   /** Whether a body needs a mapping. */
   static boolean isForeign(Parameters parameters, EventsBody body) {
     JsonNode first = body.objects().get(0);
-    return PARAMETERS.stream().anyMatch(name -> parameters.text(name) != null)
+    // Plain events take time_zone too.
+    return PARAMETERS.stream()
+            .anyMatch(name -> !name.equals("time_zone") && parameters.text(name) != null)
         || isCloudEvent(first)
         || isSegment(first);
   }
@@ -268,7 +270,11 @@ final class ForeignEvents {
         new RowParser(
             "body",
             () -> LineSpan.NONE,
-            timeFormat(columns.changes()),
+            TimeFormat.ofMessages(
+                parameters.text("time_format"),
+                zone(parameters),
+                metrics.timeZone(),
+                columns.changes()),
             new AmountParser(columns, metric == null ? "" : metric, metrics, this::metric),
             new TextNormalizer(/* exact= */ true),
             events);
@@ -281,18 +287,11 @@ final class ForeignEvents {
     return new Mapping(columns, JsonEvents.of(columns, firstSnapshot), parser);
   }
 
-  private TimeFormat timeFormat(boolean isTyped) {
-    String format = parameters.text("time_format");
-    String namespaceZone = metrics.timeZone();
-    return namespaceZone != null && parameters.text("time_zone") == null
-        ? TimeFormat.withOffsets(format, isTyped, namespaceZone)
-        : TimeFormat.ofMessages(format, zone(), isTyped);
-  }
-
-  private ZoneId zone() {
-    String zone = parameters.text("time_zone", "Z");
+  /** Returns the parameter {@code time_zone}, or null if it is not given. */
+  static @Nullable ZoneId zone(Parameters parameters) {
+    String zone = parameters.text("time_zone");
     try {
-      return ZoneId.of(zone);
+      return zone == null ? null : ZoneId.of(zone);
     } catch (DateTimeException unknown) {
       throw Parameters.bad("time_zone", zone + " (expected: a zone such as Europe/Berlin)");
     }

@@ -38,7 +38,7 @@ final class SenderClock {
   private static @Nullable Long millis(JsonNode object, String field) {
     try {
       JsonNode value = object.path(field);
-      Long millis = value.isTextual() ? EventsDocument.time(field, value) : null;
+      Long millis = value.isTextual() ? EventsDocument.time(field, value, null) : null;
       return millis == null || EpochUnits.isZeroTime(millis) ? null : millis;
     } catch (StatusRuntimeException notATime) {
       return null;

@@ -18,24 +18,25 @@ final class EventsDocumentTest {
   void aFractionalTimeMustAlsoBeInMilliseconds() {
     ObjectNode event = event("a").put("time", 1_796_119_200_000.5);
 
-    assertThat(EventsDocument.event("", event, true).getEventTimeMillis())
+    assertThat(EventsDocument.event("", event, true, null, null).getEventTimeMillis())
         .isEqualTo(1_796_119_200_000L);
     event.put("time", 1_796_119_200.5);
-    assertThatThrownBy(() -> EventsDocument.event("", event, true))
+    assertThatThrownBy(() -> EventsDocument.event("", event, true, null, null))
         .hasMessageContaining("looks like seconds, of 2026-12-01T10:00:00Z");
   }
 
   @Test
   void anInvalidKeyErrorNamesTheFieldOnce() {
-    assertThatThrownBy(() -> EventsDocument.event("", event(""), true))
+    assertThatThrownBy(() -> EventsDocument.event("", event(""), true, null, null))
         .hasMessageContaining("INVALID_ARGUMENT: key: 0 bytes (expected: ");
-    assertThatThrownBy(() -> EventsDocument.event("[1]", event("a\tb"), false))
+    assertThatThrownBy(() -> EventsDocument.event("[1]", event("a\tb"), false, null, null))
         .hasMessageContaining("INVALID_ARGUMENT: [1].key: control character U+0009 at byte 1");
   }
 
   @Test
   void forwardsADecimalDeltaInTheFormThatStoredFingerprintsHave() {
-    Increment increment = EventsDocument.event("", event("a").put("delta", 19.99), true);
+    Increment increment =
+        EventsDocument.event("", event("a").put("delta", 19.99), true, null, null);
 
     assertThat(increment.getDecimalDelta()).isEqualTo("19.99");
     assertThat(increment.hasDelta()).isTrue();

@@ -57,7 +57,7 @@ class ForeignEventsTest {
             AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)), new RequestMemory());
     return ForeignEvents.isForeign(parameters, parsed)
         ? mapping.read(parsed, /* allSegment= */ false)
-        : EventsDocument.read(parsed);
+        : EventsDocument.read(parsed, null, null);
   }
 
   private static SentEvents sent(String query, String body, String... headers) {

@@ -50,7 +50,8 @@ class MappedQuotasTest {
         "'limits':[{" + DATED + "},{'maximum':2,'per':'day'}]"
       })
   void everyPeriodIsAQuota(String fields) {
-    LimitedDelta plain = quota(EventsDocument.read(body("'key':'a','metric':'calls'," + fields)));
+    LimitedDelta plain =
+        quota(EventsDocument.read(body("'key':'a','metric':'calls'," + fields), null, null));
 
     assertThat(quota(mapped("metric=calls&key=id", "'id':'a'," + fields))).isEqualTo(plain);
     assertThat(quota(mapped("", "'specversion':'1.0','type':'calls','subject':'a'," + fields)))

@@ -24,7 +24,8 @@ import org.tallyring.proto.v1.RowOutcome;
 final class RecordedEventsTest {
 
   private static final SentEvents SENT =
-      EventsDocument.read(new EventsBody(Collections.nCopies(10, Json.object()), false));
+      EventsDocument.read(
+          new EventsBody(Collections.nCopies(10, Json.object()), false), null, null);
 
   private final ServiceRequestContext context =
       ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, "/v1/namespaces/default/events"));

@@ -1,6 +1,7 @@
 package org.tallyring.mapping.time;
 
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
@@ -10,10 +11,11 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.time.temporal.ChronoField;
 import java.time.temporal.TemporalAccessor;
-import java.time.temporal.TemporalQueries;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.MappingException;
 
@@ -49,6 +51,9 @@ public final class TimeFormat {
           .parseDefaulting(ChronoField.MINUTE_OF_HOUR, 0)
           .toFormatter(Locale.ROOT)
           .withResolverStyle(ResolverStyle.STRICT);
+
+  /** A word that is not part of a zone's id, such as {@code Brazil/East}. */
+  private static final Pattern WORD = Pattern.compile("(?<![\\p{L}/_])\\p{L}{3,5}(?![\\p{L}/_])");
 
   private interface Parser {
     long millis(String text);
@@ -106,6 +111,9 @@ public final class TimeFormat {
       return new TimeFormat(text, time -> parseFreeForm(time, local, order));
     }
     DateTimeFormatter formatter = text.equals("iso") ? ISO : TimePattern.formatter(text);
+    if (formatter != ISO && TimePattern.hasAbbreviation(text)) {
+      return new TimeFormat(text, time -> parseAbbreviated(formatter, time, local));
+    }
     boolean utc = local.equals(ZoneOffset.UTC);
     return new TimeFormat(
         text,
@@ -141,34 +149,46 @@ public final class TimeFormat {
    * The format of messages, which are not inspected first.
    *
    * @param given the {@code --time-format} value; null for any
+   * @param local the {@code --time-zone} value. If it is null, a time without an offset is in UTC,
+   *     or throws a {@link MappingException} if the namespace has a zone
+   * @param namespaceZone null for UTC
    * @param isTyped whether a schema may have converted the times
    */
-  public static TimeFormat ofMessages(@Nullable String given, ZoneId local, boolean isTyped) {
+  public static TimeFormat ofMessages(
+      @Nullable String given,
+      @Nullable ZoneId local,
+      @Nullable String namespaceZone,
+      boolean isTyped) {
+    return local == null && namespaceZone != null
+        ? withOffsets(given, isTyped, namespaceZone)
+        : inZone(given, local == null ? ZoneOffset.UTC : local, isTyped);
+  }
+
+  private static TimeFormat inZone(@Nullable String given, ZoneId local, boolean isTyped) {
     return given == null
         ? any(local, null)
         : isTyped ? of(given, local).orDate(local) : of(given, local);
   }
 
-  /**
-   * As {@link #ofMessages}, but throws a {@link MappingException} for a time without an offset.
-   *
-   * @param namespaceZone the zone that such a time may be meant in
-   */
-  public static TimeFormat withOffsets(
+  private static TimeFormat withOffsets(
       @Nullable String given, boolean isTyped, String namespaceZone) {
-    TimeFormat utc = ofMessages(given, ZoneOffset.UTC, isTyped);
-    TimeFormat shifted = ofMessages(given, ZoneOffset.ofHours(1), isTyped);
+    TimeFormat utc = inZone(given, ZoneOffset.UTC, isTyped);
+    TimeFormat shifted = inZone(given, ZoneOffset.ofHours(1), isTyped);
     return new TimeFormat(
         utc.rule,
         time -> {
           long millis = utc.parser.millis(time);
           if (millis != shifted.parser.millis(time)) {
-            throw new MappingException(
-                "time: %s has no offset, and the namespace uses %s. Add --time-zone %2$s for local times, or --time-zone UTC"
-                    .formatted(time, namespaceZone));
+            throw new MappingException("time: " + missingOffset(time, namespaceZone));
           }
           return millis;
         });
+  }
+
+  /** Explains that a time may be in UTC or in the zone of its namespace. */
+  public static String missingOffset(String time, String namespaceZone) {
+    return "%s has no offset, and the namespace uses %s. Add --time-zone %2$s for local times, or --time-zone UTC"
+        .formatted(time, namespaceZone);
   }
 
   /** Also accepts ISO 8601, which typed date cells yield regardless of how they are displayed. */
@@ -262,13 +282,33 @@ public final class TimeFormat {
     return time.millis(date, local);
   }
 
+  /**
+   * Resolves the abbreviation itself. java.time would choose some zone that has it, such as Iceland
+   * for IST, and then ignore whether it names daylight saving time.
+   */
+  private static long parseAbbreviated(DateTimeFormatter formatter, String text, ZoneId local) {
+    for (Matcher word = WORD.matcher(text); word.find(); ) {
+      String name = word.group().toUpperCase(Locale.ROOT);
+      if (ZoneNames.isKnown(name) && !TimeWords.isUtc(name.toLowerCase(Locale.ROOT))) {
+        TemporalAccessor parsed =
+            formatter.parse(text.substring(0, word.start()) + "UTC" + text.substring(word.end()));
+        Instant time =
+            parsed.isSupported(ChronoField.OFFSET_SECONDS)
+                ? Instant.from(parsed)
+                : ZoneNames.inAnyZone(name, LocalDateTime.from(parsed), local);
+        return time.toEpochMilli();
+      }
+    }
+    return millis(formatter, text, local);
+  }
+
   private static long millis(DateTimeFormatter formatter, String text, ZoneId local) {
     TemporalAccessor parsed = formatter.parse(text);
-    ZoneId zone = parsed.query(TemporalQueries.zone());
-    return LocalDateTime.from(parsed)
-        .atZone(zone == null ? local : zone)
-        .toInstant()
-        .toEpochMilli();
+    Instant time =
+        parsed.isSupported(ChronoField.INSTANT_SECONDS)
+            ? Instant.from(parsed)
+            : LocalDateTime.from(parsed).atZone(local).toInstant();
+    return time.toEpochMilli();
   }
 
   /** Thrown for a numeric date with several interpretations. */

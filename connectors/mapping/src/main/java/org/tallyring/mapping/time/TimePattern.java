@@ -59,6 +59,13 @@ final class TimePattern {
     return builder.toFormatter(Locale.ENGLISH).withResolverStyle(ResolverStyle.STRICT);
   }
 
+  /** Whether a pattern has the short name of a zone, such as CET. */
+  static boolean hasAbbreviation(String pattern) {
+    return containsAny(PatternSpelling.lettersOf(pattern), "zv")
+        && !pattern.contains("zzzz")
+        && !pattern.contains("vvvv");
+  }
+
   private static boolean containsAny(String letters, String wanted) {
     return letters.chars().anyMatch(c -> wanted.indexOf(c) >= 0);
   }

@@ -1,17 +1,15 @@
 package org.tallyring.mapping.time;
 
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,28 +91,11 @@ final class WrittenTime {
         LocalDateTime.of(
             midnight ? date.plusDays(1) : date,
             LocalTime.of(midnight ? 0 : hourOfDay, minute, second, nano));
-    ZonedDateTime zoned =
+    Instant instant =
         zone == null && zoneName != null
-            ? named(zoneName, time.atZone(local))
-            : time.atZone(zone == null ? local : zone);
-    return zoned.toInstant().toEpochMilli();
-  }
-
-  /**
-   * Resolves a zone abbreviation, which also disambiguates the repeated hour when daylight saving
-   * time ends.
-   */
-  private static ZonedDateTime named(String name, ZonedDateTime time) {
-    ZoneId region = time.getZone();
-    TimeZone names = TimeZone.getTimeZone(region);
-    for (ZonedDateTime each :
-        List.of(time.withEarlierOffsetAtOverlap(), time.withLaterOffsetAtOverlap())) {
-      boolean daylightSaving = region.getRules().isDaylightSavings(each.toInstant());
-      if (name.equals(names.getDisplayName(daylightSaving, TimeZone.SHORT, Locale.ENGLISH))) {
-        return each;
-      }
-    }
-    throw new ZoneNameException(name, region);
+            ? ZoneNames.inZone(zoneName, time, local)
+            : time.atZone(zone == null ? local : zone).toInstant();
+    return instant.toEpochMilli();
   }
 
   /** Whether the date depends on the order of day, month and year. */

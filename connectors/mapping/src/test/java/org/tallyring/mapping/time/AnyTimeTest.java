@@ -134,6 +134,11 @@ final class AnyTimeTest {
     "Europe/Berlin, 2026-11-24 05:10:00 +0300 MSK, 2026-11-24T02:10:00Z",
     "Asia/Shanghai, 2026-11-24 05:10 CST, 2026-11-23T21:10:00Z",
     "America/Chicago, 2026-11-24 05:10 CST, 2026-11-24T11:10:00Z",
+    "Asia/Singapore, 2026-11-24 23:30:00 SGT, 2026-11-24T15:30:00Z",
+    "Asia/Dubai, 2026-11-24 23:30:00 GST, 2026-11-24T19:30:00Z",
+    "America/Sao_Paulo, 2018-02-17 23:30 BRST, 2018-02-18T01:30:00Z",
+    "America/Sao_Paulo, 2018-02-17 23:30 BRT, 2018-02-18T02:30:00Z",
+    "Europe/Moscow, 2010-07-01 12:00 MSD, 2010-07-01T08:00:00Z",
   })
   void resolvesZoneAbbreviationsInTheGivenZone(ZoneId zone, String text, Instant expected) {
     assertThat(Instant.ofEpochMilli(TimeFormat.any(zone, null).millis(text))).isEqualTo(expected);
@@ -152,6 +157,38 @@ final class AnyTimeTest {
             "time: %s (expected: --time-zone with the region that used %s at that time, such as"
                 + " Europe/Berlin for CET)",
             text, name);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Asia/Kolkata, z, 2026-11-24 23:30 IST, 2026-11-24T18:00:00Z",
+    "Asia/Kolkata, zzz, 2026-11-24 23:30 ist, 2026-11-24T18:00:00Z",
+    "Asia/Kolkata, v, 2026-11-24 23:30 IST, 2026-11-24T18:00:00Z",
+    "Asia/Jerusalem, z, 2026-11-24 23:30 IST, 2026-11-24T21:30:00Z",
+    "Asia/Singapore, z, 2026-11-24 23:30 SGT, 2026-11-24T15:30:00Z",
+    "Asia/Shanghai, z, 2026-11-24 23:30 CST, 2026-11-24T15:30:00Z",
+    "Europe/Berlin, z, 2026-10-25 02:30 CEST, 2026-10-25T00:30:00Z",
+    "Europe/Berlin, z, 2026-10-25 02:30 CET, 2026-10-25T01:30:00Z",
+    "Europe/London, z, 2026-07-01 12:00 GMT, 2026-07-01T12:00:00Z",
+    "UTC, z, 2026-11-24 23:30 CET, 2026-11-24T22:30:00Z",
+    "UTC, z, 2026-07-01 12:00 EST, 2026-07-01T17:00:00Z",
+    "UTC, z, 2026-11-24 23:30 Africa/Lagos, 2026-11-24T22:30:00Z",
+    "UTC, XXX z, 2026-11-24 23:30 +05:30 IST, 2026-11-24T18:00:00Z",
+    "UTC, zzzz, 2026-11-24 23:30 East Africa Time, 2026-11-24T20:30:00Z",
+  })
+  void aPatternReadsAnAbbreviationInTheGivenZoneOrIfItHasOneMeaning(
+      ZoneId zone, String letters, String text, Instant expected) {
+    TimeFormat format = TimeFormat.of("yyyy-MM-dd HH:mm " + letters, zone);
+
+    assertThat(Instant.ofEpochMilli(format.millis(text))).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTC, IST", "Europe/Berlin, CST"})
+  void aPatternRejectsAnAbbreviationWithSeveralMeanings(ZoneId zone, String name) {
+    assertThatThrownBy(
+            () -> TimeFormat.of("yyyy-MM-dd HH:mm z", zone).millis("2026-11-24 23:30 " + name))
+        .hasMessageContaining("--time-zone with the region that used " + name);
   }
 
   @Test

@@ -49,7 +49,7 @@ final class TimeFormatFuzzTest {
 
         Throwable failure =
             catchThrowable(
-                () -> TimeFormat.ofMessages(format, zone, random.nextBoolean()).millis(time));
+                () -> TimeFormat.ofMessages(format, zone, null, random.nextBoolean()).millis(time));
 
         if (failure != null) {
           assertThat(failure)
