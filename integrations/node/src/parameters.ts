@@ -52,7 +52,7 @@ export function general(route: Route, parameters: Parameters): Query {
     ranking: { page_size: 100, key },
     counts: compare && !by ? { rank_of: key } : { key },
     ranks: { rank_of: key },
-    series: { step: "hour", last: hasTime ? undefined : "1d", key },
+    series: { step: "auto", last: hasTime ? undefined : "1d", key },
     total: { k: byLabel ? 1_000 : undefined },
     trending: { trending: true },
     anomalies: { anomalies: true, key },

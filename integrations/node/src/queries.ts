@@ -26,7 +26,7 @@ export interface QueryParameters {
   except?: List;
   filter_scope?: "all" | "metric";
   by?: List;
-  step?: "bucket" | "minute" | Period | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
+  step?: "auto" | "bucket" | "minute" | Period | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
   top?: "overall";
   include?: List;
   score?: string;

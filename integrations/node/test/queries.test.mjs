@@ -119,7 +119,7 @@ test("every long query is a general query with the defaults of its route", async
     [
       { by: "team", k: 1_000 },
       { by: "weekday" },
-      { step: "hour", last: "1d" },
+      { step: "auto", last: "1d" },
       { step: "week" },
       { trending: true },
       { anomalies: true },

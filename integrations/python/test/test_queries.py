@@ -136,7 +136,7 @@ class QueryTest(ClientTestCase):
         expected = [
             {"by": "team", "k": 1000},
             {"by": ["weekday"]},
-            {"step": "hour", "last": "1d"},
+            {"step": "auto", "last": "1d"},
             {"step": "week"},
             {"trending": True},
             {"anomalies": True},

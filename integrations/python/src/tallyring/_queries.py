@@ -250,7 +250,7 @@ def _general(route: str, parameters: dict[str, Parameter]) -> dict[str, Paramete
         "ranking": {"page_size": 100, "key": key},
         "counts": {"rank_of" if "compare" in others and "by" not in others else "key": key},
         "ranks": {"rank_of": key},
-        "series": {"step": "hour", "last": None if has_time else "1d", "key": key},
+        "series": {"step": "auto", "last": None if has_time else "1d", "key": key},
         "total": {"k": None if {"weekday", "hour_of_day"}.issuperset(by) else 1_000},
         "trending": {"trending": True},
         "anomalies": {"anomalies": True, "key": key},

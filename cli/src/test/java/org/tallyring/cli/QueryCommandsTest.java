@@ -300,7 +300,7 @@ final class QueryCommandsTest {
     assertThat(run(series + " --output tsv").out())
         .isEqualTo("1970-01-01T00:00:00Z\t4\n1970-01-02T00:00:00Z\t5\t1\n");
     assertThat(run(series).outLines())
-        .contains("START                 COUNT  THEN", "1970-01-01T00:00:00Z      4  expired");
+        .contains("START                 COUNT  THEN", "1970-01-01T00:00:00Z      4  unavailable");
     assertThat(cluster.queries().last().getKeysList()).isEmpty();
   }
 

@@ -37,8 +37,8 @@ import org.tallyring.topology.window.WindowLevel;
  *     are missing
  * @param rangesTotal the number of ranges that a complete result covers
  * @param rangesIncluded the number of ranges that this result covers
- * @param isWider whether the span is wider than the requested one; only with {@link
- *     WindowSelection#around}
+ * @param isWider whether the span is wider than the requested one; with {@link
+ *     WindowSelection#around}, or if it is shorter than 10 buckets and not aligned with them
  * @param timeZone the name of the namespace's time zone; null for UTC
  * @param scale the metric's digits after the decimal point; its counts and {@code maxError} are in
  *     minor units, which {@link #decimal} converts

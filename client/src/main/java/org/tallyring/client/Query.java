@@ -76,8 +76,9 @@ public final class Query {
 
   /**
    * Adds filters, which must all hold: {@code country!=DE}, {@code country in (DE,FR)}, {@code
-   * purchases>=10}, or with a comparison {@code compared.purchases>0}. For a value from user input,
-   * use {@link #whereIn}.
+   * purchases>=10}, or with a comparison {@code compared.purchases>0}. A metric with a minimum, a
+   * {@code last} metric, and any metric in {@code sales@all>0} have their level at the end of the
+   * time. For a value from user input, use {@link #whereIn}.
    */
   public Query where(String... filters) {
     QueryRequest.Builder next = request.toBuilder();
@@ -156,22 +157,34 @@ public final class Query {
 
   /** Groups by minute, hour, day or month. */
   public Query step(WindowLevel step) {
-    return with(request.toBuilder().clearStepLength().setStep(Windows.window(step)));
+    return with(withoutStep().setStep(Windows.window(step)));
   }
 
   /** Groups by week, quarter or year. */
   public Query step(CalendarPeriod step) {
-    return with(request.toBuilder().clearStepLength().setStep(Windows.window(step)));
+    return with(withoutStep().setStep(Windows.window(step)));
   }
 
   /** Groups by steps of a length, which must be a multiple of the metric's base resolution. */
   public Query step(Duration length) {
-    return with(Selections.withStep(request.toBuilder(), length));
+    return with(Selections.withStep(withoutStep(), length));
   }
 
   /** Groups by the buckets of the metric's base resolution. */
   public Query stepByBucket() {
-    return with(request.toBuilder().clearStepLength().setStep(Window.WINDOW_BUCKET));
+    return with(withoutStep().setStep(Window.WINDOW_BUCKET));
+  }
+
+  /**
+   * Groups by the shortest of hour, day and month that is retained for the whole time. {@link
+   * Label#level} is the chosen step.
+   */
+  public Query autoStep() {
+    return with(withoutStep().setStep(Window.WINDOW_HOUR).setAutoStep(true));
+  }
+
+  private QueryRequest.Builder withoutStep() {
+    return request.toBuilder().clearStepLength().clearAutoStep();
   }
 
   /** Ranks the keys within each group. */
@@ -186,7 +199,9 @@ public final class Query {
 
   /** Adds the counts of at most 8 other metrics to each row. */
   public Query include(String... metrics) {
-    return with(request.toBuilder().addAllInclude(checked(metrics)));
+    List<String> names = List.of(metrics);
+    names.forEach(name -> Arguments.checkMetric(FilterText.withoutAll(name)));
+    return with(request.toBuilder().addAllInclude(names));
   }
 
   /**

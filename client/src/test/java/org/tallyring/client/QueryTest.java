@@ -59,6 +59,7 @@ final class QueryTest {
             VIEWS.by("country").rankOfValue("DE", 0),
             VIEWS.step(Duration.ofMinutes(5)).topOverall(),
             VIEWS.expected().anomalies(5),
+            VIEWS.autoStep(),
             Query.cohorts("views", CalendarPeriod.WEEK),
             Query.funnel("views", "buys").anyOrder())
         .forEach(query -> set.addAll(query.toProto().getAllFields().keySet()));
@@ -85,6 +86,7 @@ final class QueryTest {
             VIEWS.score("2*buys").comparePrevious().score("buys/views").compare(EarlierTime.YEAR))
         .isEqualTo(VIEWS.score("buys/views").compare(EarlierTime.YEAR));
     assertThat(VIEWS.step(Duration.ofMinutes(5)).stepByBucket()).isEqualTo(VIEWS.stepByBucket());
+    assertThat(VIEWS.autoStep().stepByBucket()).isEqualTo(VIEWS.stepByBucket());
     assertThat(VIEWS.baselineHours(3).trending(5).trending().toProto().getTrend())
         .isEqualTo(Trend.newBuilder().setBaselineHours(3).setMinCount(5).build());
   }

@@ -27,6 +27,7 @@ import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.query.merge.ScanMerge;
+import org.tallyring.query.plan.Levels;
 
 /** Runs scans on the live shards and merges their results. Thread-safe and never blocking. */
 public final class ClusterScans {
@@ -250,6 +251,13 @@ public final class ClusterScans {
     }
 
     ClusterScans.Result merge(FanOut.Result<ScanResponse> found) {
+      if (Levels.needsCurrentShards(request.getPlan())
+          && !found.responses().stream().allMatch(ScanResponse::getKnowsLevels)) {
+        throw Errors.of(
+            Status.Code.FAILED_PRECONDITION,
+            ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+            "a shard is too old for the level of a metric in a series or a trend. Finish the upgrade");
+      }
       ScanMerge merge = new ScanMerge(request);
       found.responses().forEach(merge::add);
       return new ClusterScans.Result(merge.result(), wanted.size(), pinId);

@@ -22,6 +22,7 @@ import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.PeriodResult;
+import org.tallyring.query.scan.ScanLimits;
 
 /** Runs the scans of one query, which its pages, ranks and comparisons are made of. */
 record QueryScans(
@@ -37,6 +38,8 @@ record QueryScans(
   }
 
   CompletableFuture<ClusterScans.Result> scan(TimedScan time, ScanRequest.Builder request) {
+    ScanLimits.checkZeros(
+        request, cache.rangeCount(), RequestChecks.isCompared(plan.request()) ? 2 : 1);
     // New keys change the zeros of a final window too.
     long endMillis = time.scan().getZeros() ? Long.MAX_VALUE : time.endMillis();
     return cache.run(plan, request, endMillis, nowMillis, abandoned);

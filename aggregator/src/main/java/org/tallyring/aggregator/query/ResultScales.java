@@ -2,6 +2,7 @@ package org.tallyring.aggregator.query;
 
 import com.google.common.math.LongMath;
 import java.util.List;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
@@ -39,7 +40,7 @@ final class ResultScales {
             label.getExact() && plan.metrics().stream().noneMatch(MetricDefinition::getSampled));
     List<Integer> included =
         plan.request().getIncludeList().stream()
-            .map(metric -> Namespaces.scale(plan.namespace(), metric))
+            .map(metric -> Namespaces.scale(plan.namespace(), FilterText.withoutAll(metric)))
             .toList();
     if (included.stream().anyMatch(each -> each > 0)) {
       label.addAllIncludedScales(included);

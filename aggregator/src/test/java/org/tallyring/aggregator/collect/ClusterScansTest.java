@@ -23,6 +23,7 @@ import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.window.Intervals;
@@ -113,6 +114,35 @@ final class ClusterScansTest {
                 .handle((none, failure) -> Errors.retryDelayOf(failure)))
         .isCompletedWithValue(Optional.of(SHORT_DELAY));
     assertThat(shards.scansCancelled).hasValue(1);
+  }
+
+  @Test
+  void aShardThatIgnoresTheLevelsOfStepsFailsOnlyTheScansThatHaveThem() {
+    calls.addInProcessShard(
+        Objects.requireNonNull(cluster.topology().addresses().get("shard-1")),
+        new InProcessShard(
+            DirectMethods.NONE.with(
+                ScanServiceGrpc.getScanMethod(),
+                (request, deadline, cancelled) ->
+                    CompletableFuture.completedFuture(
+                        ScanResponse.newBuilder()
+                            .addRanges(
+                                RangeVersion.newBuilder().setEpoch(cluster.topology().epoch(0)))
+                            .build())),
+            loop,
+            () -> loop));
+    ScanRequest.Builder request = SCAN_ALL_KEYS.toBuilder().addRanges(0);
+    Period time = request.getPlan().getPeriod();
+    request.getPlanBuilder().getColumnsBuilder(0).setLevel(true).setBaseline(time);
+    assertThat(scans.run(request.build(), abandoned))
+        .isCompletedWithValueMatching(ClusterScans.Result::isComplete);
+
+    request.getPlanBuilder().addSlices(time).getColumnsBuilder(0).addSliceBaselines(time);
+    assertThat(
+            scans
+                .run(request.build(), abandoned)
+                .handle((none, failure) -> Errors.reasonOf(failure)))
+        .isCompletedWithValue(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
   }
 
   @Test

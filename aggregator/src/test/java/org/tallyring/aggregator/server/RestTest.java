@@ -144,7 +144,7 @@ final class RestTest {
         "/top-k?last=24h&at=2026-01-15T10:35:00.001Z | BAD_WINDOW | window.time: 2026-01-15T10:35:00.001Z (expected: at most 5 minutes in the future)",
         "/top-k?window=hour&at=2026-01-15T11:00:00Z  | BAD_WINDOW | window.time: 2026-01-15T11:00:00Z (expected: at most 5 minutes in the future)",
         "/v1/namespaces/default/metrics/clicks/counts/a?last=24h&window=all | BAD_WINDOW | last: 24h (expected: either last or window, not both)",
-        "/v1/namespaces/default/metrics/clicks/series/a?step=all&last=24h | BAD_WINDOW | step: all (expected: bucket, minute, hour, day, week, month, quarter, year, or a length of 1 ms to 400 days such as 5m, 6h or 2d)",
+        "/v1/namespaces/default/metrics/clicks/series/a?step=all&last=24h | BAD_WINDOW | step: all (expected: auto, bucket, minute, hour, day, week, month, quarter, year, or a length of 1 ms to 400 days such as 5m, 6h or 2d)",
         "/v1/namespaces/default/metrics/clicks/series/a?step=hour&last=1h&start=2026-01-15T10:00:00Z | BAD_WINDOW | start: 2026-01-15T10:00:00Z (expected: either start or last, not both)",
         "/v1/namespaces/default/metrics/clicks/series/a?step=hour&start=noon | BAD_WINDOW | start: noon (expected: a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07, 2012-07-04T07:15:00Z or the epoch milliseconds 1341386100000)",
         "/v1/namespaces/default/metrics/clicks/series/a?step=hour&last=24h&end=current | BAD_WINDOW | end: current (expected: a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07, 2012-07-04T07:15:00Z or the epoch milliseconds 1341386100000)",

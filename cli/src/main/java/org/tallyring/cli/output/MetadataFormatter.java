@@ -89,8 +89,12 @@ public final class MetadataFormatter {
                     ? Long.toUnsignedString(label.getMaxError())
                     : Decimals.of(label.getMaxError(), label.getScale()).toString())
             : "";
-    boolean sampled = label.getSampled() || (standardError + maxError).isEmpty();
-    return (sampled ? ", estimated from a sample" : "") + standardError + maxError + since;
+    String errors = standardError + maxError;
+    if (errors.isEmpty() && !label.getSampled() && label.getWider()) {
+      return ", not exact: rounded to whole buckets" + since;
+    }
+    boolean sampled = label.getSampled() || errors.isEmpty();
+    return (sampled ? ", estimated from a sample" : "") + errors + since;
   }
 
   /** Whether all ranges are included. */

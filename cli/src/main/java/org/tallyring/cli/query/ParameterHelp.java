@@ -29,7 +29,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "where" ->
           new ParameterHelp(
               "FILTER",
-              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. Repeatable; all must hold.");
+              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. A metric with a minimum, a last metric, and any metric in 'sales@all>0' have their level at the end of the time. Repeatable; all must hold.");
       case "key" ->
           new ParameterHelp(
               "KEY",
@@ -62,7 +62,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "include" ->
           new ParameterHelp(
               "METRICS",
-              "Add the counts of at most 8 other metrics: views,purchases. A heavy_hitters metric shows 0 for a key that it does not hold.");
+              "Add the counts of at most 8 other metrics: views,purchases. As in --where, some have their level, such as sales@all. A heavy_hitters metric shows 0 for a key that it does not hold.");
       case "score" ->
           new ParameterHelp(
               "TERMS",
@@ -177,7 +177,8 @@ record ParameterHelp(String valueLabel, String description) {
     }
     return "Group by time: bucket (the metric's base resolution), minute, hour, day, week, month, quarter, year, or a length such as 5m or 6h."
         + switch (form) {
-          case SERIES -> " Default: hour.";
+          case SERIES ->
+              " Default: auto, which is the shortest of hour, day and month that is retained for the whole time.";
           case COHORTS -> " Default: month.";
           default -> "";
         };

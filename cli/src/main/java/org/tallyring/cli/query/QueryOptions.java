@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.Stack;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.IParameterConsumer;
@@ -81,7 +82,9 @@ final class QueryOptions {
   QueryRequest.Builder parse(Map<String, List<String>> values, ByteString key) {
     try {
       QueryRequest.Builder request = form.parse(values, key);
-      request.getIncludeList().forEach(metric -> NameArguments.checked("--include", metric));
+      request
+          .getIncludeList()
+          .forEach(metric -> NameArguments.checked("--include", FilterText.withoutAll(metric)));
       request.getFunnelList().forEach(metric -> NameArguments.checked("steps", metric));
       // The server rejects other unknown labels, and lists those that exist.
       request.getByList().stream()

@@ -116,7 +116,7 @@ final class RowTable {
               row.getCount(), ofTotal ? response.getTotalCount() : leaf.parent().getCount()));
     }
     if (compared && !ranked) {
-      cells.add(row.hasCompared() ? result.value(row.getCompared()) : "expired");
+      cells.add(row.hasCompared() ? result.value(row.getCompared()) : "unavailable");
     } else if (compared && row.hasCompared()) {
       QueryRow then = row.getCompared();
       cells.add(then.getRank() == 0 ? "-" : then.getRank());

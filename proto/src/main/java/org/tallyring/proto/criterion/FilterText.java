@@ -22,8 +22,12 @@ public final class FilterText {
   /** Before the name of a metric, it selects the count in the compared time. */
   public static final String COMPARED = "compared.";
 
+  /** After the name of a metric, it selects the count of all time up to the end of the query's. */
+  public static final String ALL = "@all";
+
   private static final String PLAIN_NAME = "[a-z0-9][a-z0-9_-]*";
-  private static final String NAME = "((?:" + Pattern.quote(COMPARED) + ")?" + PLAIN_NAME + ")";
+  private static final String NAME =
+      "((?:" + Pattern.quote(COMPARED) + ")?" + PLAIN_NAME + "(?:" + ALL + ")?)";
 
   private static final String EXPECTED =
       "a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and a 64-bit integer";
@@ -134,6 +138,11 @@ public final class FilterText {
             .map(value ->
                 value.matches("[\\w.-]+") ? value : '"' + value.replace("\"", "\"\"") + '"')
             .collect(Collectors.joining(",", "(", ")"));
+  }
+
+  /** The metric in a name such as {@code stock@all}. */
+  public static String withoutAll(String name) {
+    return name.endsWith(ALL) ? name.substring(0, name.length() - ALL.length()) : name;
   }
 
   /** Whether an operator is an ordering comparison, which applies only to counts. */

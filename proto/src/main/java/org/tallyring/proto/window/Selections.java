@@ -221,7 +221,12 @@ public final class Selections {
     return earlier(with).places(period, before);
   }
 
-  private static Earlier earlier(CompareWith with) {
+  /**
+   * Converts a comparison.
+   *
+   * @throws IllegalArgumentException if it is unset or unknown
+   */
+  public static Earlier earlier(CompareWith with) {
     return switch (with) {
       case COMPARE_WITH_WEEK -> Earlier.WEEK;
       case COMPARE_WITH_PERIOD -> Earlier.PERIOD;
@@ -311,6 +316,7 @@ public final class Selections {
     AnswerLabel.Builder label =
         label(resolved.interval(), resolved.isSpan())
             .setWider(resolved.isWider())
+            .setExact(resolved.isExact())
             .setFinal(resolved.isFinal());
     CalendarPeriod period = resolved.period();
     return period == null ? label : label.setWindow(Windows.window(period));

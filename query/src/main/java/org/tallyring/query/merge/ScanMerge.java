@@ -90,16 +90,20 @@ public final class ScanMerge {
     for (ScanGroup group : partGroups) {
       int groupsBefore = groups.size();
       MergedGroup into = groups.computeIfAbsent(group.getId(), id -> new MergedGroup());
-      int rowsBefore = into.rows.size();
+      int rowsBefore = into.size();
       into.add(group);
-      limits.add(groups.size() - groupsBefore, into.rows.size() - rowsBefore);
+      limits.add(groups.size() - groupsBefore, into.size() - rowsBefore);
     }
   }
 
   /** The result of all ranges added so far. */
   public ScanResponse result() {
     ScanResponse.Builder result =
-        merged.clone().setTotal(total.toProto()).addAllExtents(extents.values());
+        merged
+            .clone()
+            .setKnowsLevels(true)
+            .setTotal(total.toProto())
+            .addAllExtents(extents.values());
     groups.forEach((id, group) -> result.addGroups(group.toProto().setId(id)));
     return result.build();
   }
@@ -118,6 +122,10 @@ public final class ScanMerge {
     private final List<ProbePosition> positions = new ArrayList<>();
     private List<KeyRow> rows = List.of();
     private long keys;
+
+    int size() {
+      return rows.size() + ScanLimits.neighbors(positions);
+    }
 
     void add(ScanGroup group) {
       for (int i = 0; i < group.getSumsCount(); i++) {

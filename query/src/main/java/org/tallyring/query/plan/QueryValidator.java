@@ -93,7 +93,9 @@ public final class QueryValidator {
         .skip(1)
         .forEach(step -> scan.addColumns(column(read("steps", step), true)));
     List<Integer> included =
-        request.getIncludeList().stream().map(name -> index("include", name)).toList();
+        request.getIncludeList().stream()
+            .map(name -> index(levelOrCount("include", name)))
+            .toList();
     score();
     addVariances();
     scan.setOutputs(scan.getColumnsCount());
@@ -162,6 +164,7 @@ public final class QueryValidator {
     }
     if (find(name).isPresent()
         || name.startsWith(FilterText.COMPARED)
+        || name.endsWith(FilterText.ALL)
         || FilterText.isOrdering(filter.getOperator())
         || (numeric && !isLabel && request.getRankKeys())) {
       if (!filter.getValuesList().stream().allMatch(FilterText::isNumber)) {
@@ -289,7 +292,7 @@ public final class QueryValidator {
   private void addCondition(Filter filter) {
     boolean ofEarlier = filter.getName().startsWith(FilterText.COMPARED);
     String name = filter.getName().substring(ofEarlier ? FilterText.COMPARED.length() : 0);
-    ScanColumn.Builder column = column("where", name).toBuilder();
+    ScanColumn.Builder column = levelOrCount("where", name).toBuilder();
     if (ofEarlier) {
       if (!RequestChecks.isCompared(request)) {
         throw QueryErrors.invalid("where", FilterText.format(filter), "only together with compare");
@@ -303,7 +306,7 @@ public final class QueryValidator {
     scan.addConditions(
         Condition.newBuilder()
             .setColumn(index)
-            .setFilter(ScaledOptions.condition(filter, read("where", name))));
+            .setFilter(ScaledOptions.condition(filter, read("where", column.getMetric()))));
   }
 
   private void zeros() {
@@ -356,6 +359,18 @@ public final class QueryValidator {
     return column(
         read(option, name),
         request.getFilterScope() != FilterScope.FILTER_SCOPE_METRIC || option.equals("score"));
+  }
+
+  /** The column of a condition or an included metric. A stock's change is rarely what they mean. */
+  private ScanColumn levelOrCount(String option, String name) {
+    MetricDefinition of = read(option, FilterText.withoutAll(name));
+    boolean isLevel = name.endsWith(FilterText.ALL) || of.hasMinimum() || of.hasLast();
+    boolean readsAllTime =
+        RequestChecks.isAllTime(request.getWindow())
+            && request.getStep() == Window.WINDOW_UNSPECIFIED
+            && cycle == null
+            && !request.hasTrend();
+    return column(option, of.getName()).toBuilder().setLevel(isLevel && !readsAllTime).build();
   }
 
   private int index(String option, String name) {

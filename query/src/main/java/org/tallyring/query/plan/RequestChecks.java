@@ -207,6 +207,9 @@ public final class RequestChecks {
     if (request.hasStepLength() && request.getStep() != Window.WINDOW_BUCKET) {
       throw QueryErrors.conflict("step_length", "a step other than WINDOW_BUCKET");
     }
+    if (request.getAutoStep() && request.getStep() != Window.WINDOW_HOUR) {
+      throw QueryErrors.conflict("auto_step", "a step other than WINDOW_HOUR");
+    }
     exclude(given, "zeros", request.getZeros(), "trending", "cohorts", "funnel");
     exclude(given, "trending", request.hasTrend(), "step", "score", "compare");
     exclude(given, "expected", request.getExpected(), "by", "score", ranks, "cohorts");

@@ -2,13 +2,11 @@ package org.tallyring.query.plan;
 
 import com.google.common.collect.Lists;
 import java.time.Duration;
-import java.time.LocalDate;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.ScanPlan;
@@ -23,13 +21,14 @@ import org.tallyring.proto.window.Selections;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.query.scan.ScanLimits;
 import org.tallyring.topology.window.BucketWidth;
-import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.CalendarPeriod;
+import org.tallyring.topology.window.Earlier;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.NotKeptException;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.SeriesPeriod;
+import org.tallyring.topology.window.Shift;
 import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -42,30 +41,51 @@ final class SeriesPlanner {
   /** Cohorts return a number for each pair of steps. */
   private static final int MAX_COHORT_STEPS = 400;
 
-  private static final int WEEK_DAYS = 7;
-
-  /** Whole weeks, so that weekdays are compared with themselves. */
-  private static final int YEAR_DAYS = 52 * WEEK_DAYS;
-
   private static final List<WindowLevel> FINEST_FIRST =
       List.of(WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH);
 
-  /** A start and an end, not necessarily on bucket boundaries. */
-  private record Bounds(long startMillis, long endMillis) {}
+  /**
+   * A start and an end, not necessarily on bucket boundaries.
+   *
+   * @param isExact false for a short span that was rounded to whole buckets
+   */
+  private record Bounds(long startMillis, long endMillis, boolean isExact) {
+    Bounds(long startMillis, long endMillis) {
+      this(startMillis, endMillis, true);
+    }
+  }
 
   private final QueryPlan plan;
   private final QueryRequest request;
   private final Timeline time;
+  private final Window step;
   private final @Nullable CalendarPeriod period;
   private final @Nullable StepLength length;
   private final WindowLevel level;
   private final BucketWidth width;
 
-  SeriesPlanner(QueryPlan plan, Timeline time) {
+  /** The planner of a query's step, or of the shortest step that serves an automatic one. */
+  static SeriesPlanner of(QueryPlan plan, Timeline time) {
+    QueryRequest request = plan.request();
+    if (!request.getAutoStep()) {
+      return new SeriesPlanner(plan, time, request.getStep());
+    }
+    // Months have no usual counts.
+    boolean hasExpected = RequestChecks.hasExpected(request);
+    return Stream.of(Window.WINDOW_HOUR, Window.WINDOW_DAY, Window.WINDOW_MONTH)
+        .filter(step -> !hasExpected || step != Window.WINDOW_MONTH)
+        .map(step -> new SeriesPlanner(plan, time, step))
+        .filter(SeriesPlanner::coversWholeTime)
+        .findFirst()
+        .orElseGet(() ->
+            new SeriesPlanner(plan, time, hasExpected ? Window.WINDOW_DAY : Window.WINDOW_HOUR));
+  }
+
+  private SeriesPlanner(QueryPlan plan, Timeline time, Window step) {
     this.plan = plan;
     this.request = plan.request();
     this.time = time;
-    Window step = request.getStep();
+    this.step = step;
     period = Windows.period(step).orElse(null);
     length =
         request.hasStepLength()
@@ -80,23 +100,36 @@ final class SeriesPlanner {
     }
   }
 
+  private boolean coversWholeTime() {
+    Bounds requested = requested();
+    long start =
+        RequestChecks.isAllTime(request.getWindow())
+            ? time.extent().orElseThrow().startMillis()
+            : requested.startMillis();
+    long levels = Math.max(1, Levels.count(plan.scan()));
+    return !hasExpired(start)
+        && LongStream.iterate(
+                start, next -> next < requested.endMillis(), next -> step(next).endMillis())
+            .skip(SeriesPeriod.MAX_POINTS / levels)
+            .findAny()
+            .isEmpty();
+  }
+
   TimedScan plan() {
     Bounds requested = requested();
     // Rejects an empty time, and one with too many points.
     SeriesPeriod.of(level, width, requested.startMillis(), requested.endMillis());
-    long keptFrom = time.kept().from(level);
-    boolean startsLater =
-        keptFrom > requested.startMillis() && !isRetainedFrom(requested.startMillis());
-    long start = startsLater ? step(keptFrom - 1).endMillis() : requested.startMillis();
+    boolean startsLater = hasExpired(requested.startMillis());
+    long start =
+        startsLater ? step(time.kept().from(level) - 1).endMillis() : requested.startMillis();
     if (start >= requested.endMillis()) {
-      String name =
-          length == null ? Windows.name(request.getStep()) : DurationText.format(length.millis());
+      String name = length == null ? Windows.name(step) : DurationText.format(length.millis());
       throw QueryErrors.expired("step: " + name, level, time);
     }
     Interval covered = enclosing(start, requested.endMillis());
     boolean isWider = covered.startMillis() < start || covered.endMillis() > requested.endMillis();
     List<Interval> steps = steps(covered.startMillis(), covered.endMillis());
-    List<Interval> parts = steps.stream().map(step -> clip(step, covered)).toList();
+    List<Interval> parts = steps.stream().map(each -> clip(each, covered)).toList();
     ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(covered));
     if (request.getCohorts()) {
       if (steps.size() > MAX_COHORT_STEPS) {
@@ -105,12 +138,15 @@ final class SeriesPlanner {
       addEarlierActivity(scan, covered.startMillis());
     }
     parts.forEach(part -> scan.addSlices(time.period(part)));
-    return TimedScan.of(scan, new Resolved(covered, true, isWider, time.span(covered).state()))
-        .withSteps(request, parts.stream().map(Interval::startMillis).toList())
-        .comparedWith(
-            request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED
-                ? null
-                : earlier(steps, parts))
+    boolean isExact = requested.isExact();
+    Resolved resolved =
+        new Resolved(covered, true, isWider || !isExact, isExact, time.span(covered).state(), null);
+    TimedScan present =
+        TimedScan.of(scan, resolved)
+            .withSteps(request, step, parts.stream().map(Interval::startMillis).toList());
+    return (request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED
+            ? present
+            : compared(present, parts, shift(requested)))
         .withNote(startsLater, time.startsLater(start))
         .withNote(
             isWider,
@@ -121,10 +157,13 @@ final class SeriesPlanner {
   }
 
   /** A sliding window retains the end of a step whose beginning has left its horizon. */
-  private boolean isRetainedFrom(long startMillis) {
+  private boolean hasExpired(long startMillis) {
+    long keptFrom = time.kept().from(level);
     long stepEnd = step(startMillis).endMillis();
-    return stepEnd >= time.kept().from(level)
-        && time.kept().keeps(buckets(time.width().start(WindowLevel.MINUTE, startMillis), stepEnd));
+    return keptFrom > startMillis
+        && (stepEnd < keptFrom
+            || !time.kept()
+                .keeps(buckets(time.width().start(WindowLevel.MINUTE, startMillis), stepEnd)));
   }
 
   /** The whole steps that overlap a time. */
@@ -174,7 +213,7 @@ final class SeriesPlanner {
       start = time.kept().from(level) > start ? Math.min(end, time.kept().from(level)) - 1 : start;
       return new Bounds(step(start).startMillis(), step(end - 1).endMillis());
     }
-    Interval interval = resolve(selection, KeptBuckets.EVERYTHING);
+    Interval interval = resolve(selection, KeptBuckets.EVERYTHING).interval();
     return new Bounds(interval.startMillis(), interval.endMillis());
   }
 
@@ -187,9 +226,11 @@ final class SeriesPlanner {
                 ? base.start(WindowLevel.MINUTE, time.nowMillis() - time.latenessMillis())
                 : time.nowMillis();
     try {
-      Interval total = resolve(selection, time.kept());
+      Resolved total = resolve(selection, time.kept());
       return new Bounds(
-          total.startMillis(), Math.min(total.endMillis(), step(end - 1).endMillis()));
+          total.interval().startMillis(),
+          Math.min(total.interval().endMillis(), step(end - 1).endMillis()),
+          total.isExact());
     } catch (NotKeptException | IllegalArgumentException noTotal) {
       // Unlike a total, a series may be partly expired, shorter than a bucket or in the future.
       Duration last = ProtoTimes.duration(window.getLast());
@@ -199,10 +240,8 @@ final class SeriesPlanner {
     }
   }
 
-  private Interval resolve(TimeSelection selection, KeptBuckets kept) {
-    return selection
-        .resolve(time.nowMillis(), time.latenessMillis(), time.width(), kept)
-        .interval();
+  private Resolved resolve(TimeSelection selection, KeptBuckets kept) {
+    return selection.resolve(time.nowMillis(), time.latenessMillis(), time.width(), kept);
   }
 
   /** The shortest retained time around a start and an end, as with {@code align=around}. */
@@ -232,108 +271,79 @@ final class SeriesPlanner {
     return start == step.startMillis() && end == step.endMillis() ? step : buckets(start, end);
   }
 
-  /** The same part of the earlier step next to each step; an empty slice where there is none. */
-  private @Nullable TimedScan earlier(List<Interval> steps, List<Interval> parts) {
-    Interval whole =
-        new Interval(
-            level, width, steps.get(0).startMillis(), steps.get(steps.size() - 1).endMillis());
-    boolean adjacent = request.getCompare() == CompareWith.COMPARE_WITH_PERIOD;
-    Interval before =
-        adjacent ? periodBefore(whole) : Selections.earlier(request.getCompare(), whole);
-    int[] indexes = Selections.places(request.getCompare(), whole, before);
-    long[] presentStarts = starts(whole);
-    long[] earlierStarts = starts(before);
+  /**
+   * Moves the boundaries of the steps back, so that the earlier steps have no gaps or overlaps, and
+   * add up to the earlier time. A step without a retained counterpart gets an empty slice.
+   */
+  private TimedScan compared(TimedScan present, List<Interval> parts, Shift shift) {
+    BucketWidth base = time.width();
     ScanPlan.Builder scan = plan.scan().toBuilder();
-    long start = Long.MAX_VALUE;
-    long end = Long.MIN_VALUE;
-    long next = before.startMillis();
-    for (int i = 0; i < steps.size(); i++) {
-      Interval step = steps.get(i);
-      Interval then;
-      if (adjacent) {
-        then = step(next);
-        next = then.endMillis();
-      } else if (length != null) {
-        then =
-            length.daysBefore(
-                step,
-                request.getCompare() == CompareWith.COMPARE_WITH_WEEK ? WEEK_DAYS : YEAR_DAYS);
-      } else {
-        int first = indexes[Arrays.binarySearch(presentStarts, step.startMillis())];
-        then = first < 0 || first >= earlierStarts.length ? null : step(earlierStarts[first]);
-      }
-      Interval part = then == null ? null : samePart(parts.get(i), step, then);
-      if (part == null
-          || part.startMillis() < time.kept().from(level)
-          || time.kept().cover(part) == null) {
+    long first = Long.MAX_VALUE;
+    long last = Long.MIN_VALUE;
+    boolean hasExtraDays = false;
+    long start = shift.start(parts.getFirst().startMillis(), base);
+    for (Interval part : parts) {
+      // The local time goes back in a repeated hour.
+      long end = Math.max(start, shift.end(part.endMillis(), base));
+      Interval then = start == end || start < time.kept().from(level) ? null : buckets(start, end);
+      if (then == null || time.kept().cover(then) == null) {
         scan.addSlices(Period.getDefaultInstance());
       } else {
-        scan.addSlices(time.period(part));
-        start = Math.min(start, part.startMillis());
-        end = Math.max(end, part.endMillis());
+        scan.addSlices(time.period(then));
+        first = Math.min(first, start);
+        last = end;
+        // Half a day, because a change of clocks adds an hour too.
+        hasExtraDays |=
+            Duration.ofMillis(end - start - (part.endMillis() - part.startMillis())).toHours() > 12;
       }
+      start = end;
     }
-    if (start > end) {
-      return null;
+    if (first > last) {
+      return present;
     }
-    Interval covered = buckets(start, end);
-    return TimedScan.of(scan.setPeriod(time.period(covered)), time.span(covered))
-        .withSteps(request, List.of());
-  }
-
-  /** Clips an earlier step as a step is clipped; null if nothing remains. */
-  private @Nullable Interval samePart(Interval part, Interval step, Interval then) {
-    if (part.equals(step)) {
-      return then;
-    }
-    long start =
-        part.startMillis() == step.startMillis()
-            ? then.startMillis()
-            : sameTime(part.startMillis(), step, then);
-    long end =
-        part.endMillis() == step.endMillis()
-            ? then.endMillis()
-            : sameTime(part.endMillis(), step, then);
-    return start < end ? buckets(start, end) : null;
-  }
-
-  /** Moves a time within a step to an earlier step. Days and months follow the zone's clock. */
-  private long sameTime(long timeMillis, Interval step, Interval then) {
-    long same = then.startMillis() + timeMillis - step.startMillis();
-    if (level.compareTo(WindowLevel.DAY) >= 0) {
-      Calendar calendar = time.calendar();
-      ChronoUnit unit = level == WindowLevel.MONTH ? ChronoUnit.MONTHS : ChronoUnit.DAYS;
-      long back =
-          unit.between(calendar.dateOf(then.startMillis()), calendar.dateOf(step.startMillis()));
-      LocalDate date = calendar.dateOf(timeMillis);
-      Duration days = Duration.ofDays(ChronoUnit.DAYS.between(date.minus(back, unit), date));
-      same = calendar.firstAt(calendar.localTime(timeMillis) - days.toMillis());
-    }
-    return Math.min(then.endMillis(), time.width().start(WindowLevel.MINUTE, same));
+    Interval covered = buckets(first, last);
+    return present
+        .comparedWith(
+            TimedScan.of(scan.setPeriod(time.period(covered)), time.span(covered))
+                .withSteps(request, step, List.of()))
+        .withNote(
+            hasExtraDays && level != WindowLevel.MONTH,
+            "an earlier month has more days, which are compared with the last step of the later month");
   }
 
   /**
-   * Counts steps, because a change of clocks gives a step more or fewer buckets. A span goes back
-   * by its length, although its two clipped steps are one step more.
+   * Whole days go back as far as their total does. Any other time keeps its steps aligned, and so
+   * do steps of months.
    */
-  private Interval periodBefore(Interval whole) {
+  private Shift shift(Bounds requested) {
+    Earlier earlier = Selections.earlier(request.getCompare());
     WindowSelector window = request.getWindow();
-    long from =
-        window.hasLast()
-            ? SeriesPeriod.start(
-                level, width, ProtoTimes.duration(window.getLast()), whole.endMillis())
-            : whole.startMillis();
-    long start = whole.startMillis();
-    for (int count = steps(from, whole.endMillis()).size(); count > 0; count--) {
-      start = step(start - 1).startMillis();
+    long start = requested.startMillis();
+    long end =
+        Selections.isDateRange(window) && !window.hasEndTime()
+            ? width.endAtOrAfter(WindowLevel.DAY, requested.endMillis())
+            : requested.endMillis();
+    Interval dates = Interval.between(WindowLevel.MONTH, width, start, end);
+    dates = dates == null ? Interval.between(WindowLevel.DAY, width, start, end) : dates;
+    if (dates != null && !window.hasLast() && level != WindowLevel.MONTH) {
+      return Shift.of(earlier, dates);
     }
-    return new Interval(level, width, start, whole.startMillis());
-  }
-
-  private static long[] starts(Interval interval) {
-    return LongStream.iterate(
-            interval.startMillis(), start -> start < interval.endMillis(), interval::end)
-        .toArray();
+    // Counts steps, because a change of clocks gives a step more or fewer buckets. A span goes back
+    // by its length, although its two clipped steps are one step more.
+    long stepsEnd = step(requested.endMillis() - 1).endMillis();
+    long from =
+        window.hasLast() && requested.isExact()
+            ? SeriesPeriod.start(level, width, ProtoTimes.duration(window.getLast()), stepsEnd)
+            : start;
+    long stepsStart = step(start).startMillis();
+    long before = stepsStart;
+    for (int count = steps(from, stepsEnd).size(); count > 0; count--) {
+      before = step(before - 1).startMillis();
+    }
+    if (earlier == Earlier.WEEK && level == WindowLevel.MONTH) {
+      throw new IllegalArgumentException("compare: week (expected: period or year for a month)");
+    }
+    return Shift.of(earlier, new Interval(level, width, before, stepsStart));
   }
 
   /** Months never expire, so they show which keys were active before the first step. */

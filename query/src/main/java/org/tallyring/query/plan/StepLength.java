@@ -2,10 +2,8 @@ package org.tallyring.query.plan;
 
 import com.google.common.math.LongMath;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.topology.window.BucketWidth;
-import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.SeriesPeriod;
 import org.tallyring.topology.window.TimeSelection;
@@ -67,21 +65,6 @@ record StepLength(long millis, WindowLevel level, BucketWidth width) {
       end = width.end(level, end);
     }
     return new Interval(level, width, start, end);
-  }
-
-  /**
-   * The buckets with the local times of a whole step, some days earlier; null if the clocks skipped
-   * all of them. They need not be a step, as with 2d and a week.
-   */
-  @Nullable Interval daysBefore(Interval step, int days) {
-    Calendar calendar = width.calendar();
-    long from = origin() + number(step.startMillis()) * millis - days * DAY_MILLIS;
-    long start = width.endAtOrAfter(level, calendar.firstAt(from));
-    long end = start;
-    while (calendar.localTime(end) >= from && calendar.localTime(end) < from + millis) {
-      end = width.end(level, end);
-    }
-    return Interval.between(level, width, start, end);
   }
 
   private long number(long bucketStartMillis) {

@@ -50,9 +50,13 @@ public final class TimePlanner {
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW, WINDOW_NOT_RETAINED or QUERY_LIMIT
    */
   public static TimedScan plan(QueryPlan plan, Timeline time) {
+    return Levels.bind(resolve(plan, time), plan, time);
+  }
+
+  private static TimedScan resolve(QueryPlan plan, Timeline time) {
     QueryRequest request = plan.request();
     if (request.getStep() != Window.WINDOW_UNSPECIFIED) {
-      return Selections.translated(() -> new SeriesPlanner(plan, time).plan());
+      return Selections.translated(() -> SeriesPlanner.of(plan, time).plan());
     }
     if (request.getFunnelCount() > 0) {
       return request.getAnyOrder() ? unorderedFunnel(plan, time) : funnel(plan, time);
@@ -174,7 +178,8 @@ public final class TimePlanner {
   /** Reads the finest level that is retained for the whole time and has few enough buckets. */
   private static TimedScan funnel(QueryPlan plan, Timeline time) {
     WindowSelector window = plan.request().getWindow();
-    Interval given = RequestChecks.isAllTime(window) ? null : time.resolve(window).interval();
+    Resolved selected = time.resolve(window);
+    Interval given = RequestChecks.isAllTime(window) ? null : selected.interval();
     Extent extent = time.extent().orElseThrow();
     BucketWidth width = time.width();
     for (WindowLevel level :
@@ -194,7 +199,7 @@ public final class TimePlanner {
             start = whole.end(start)) {
           scan.addSlices(time.period(whole.bucket(start)));
         }
-        return TimedScan.of(scan, time.span(whole));
+        return TimedScan.of(scan, time.span(whole, selected));
       }
     }
     throw given == null || time.kept().keeps(given)

@@ -42,8 +42,7 @@ public record TimedScan(
   }
 
   /** The same as a series. */
-  TimedScan withSteps(QueryRequest request, List<Long> stepStarts) {
-    Window step = request.getStep();
+  TimedScan withSteps(QueryRequest request, Window step, List<Long> stepStarts) {
     AnswerLabel.Builder series =
         label.toBuilder()
             .clearBucket()

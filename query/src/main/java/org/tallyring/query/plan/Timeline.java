@@ -80,6 +80,11 @@ public record Timeline(
             : Resolved.State.CHANGING);
   }
 
+  /** Other buckets for the time of a selection, which are as wide and as exact as its own. */
+  Resolved span(Interval interval, Resolved of) {
+    return new Resolved(interval, true, of.isWider(), of.isExact(), span(interval).state(), null);
+  }
+
   /** The retained buckets that add up to some intervals; null if a part has expired. */
   @Nullable Period period(List<Interval> intervals) {
     Period.Builder period = Period.newBuilder();

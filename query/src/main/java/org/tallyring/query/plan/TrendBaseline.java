@@ -153,7 +153,7 @@ public final class TrendBaseline {
     score(scan, noises(rows).setPartialWeight(weight).setUnobserved(unobserved));
     boolean fellBack =
         kind == Kind.RIGHT_BEFORE && !unobserved && !plan.request().getTrend().hasBaselineHours();
-    return TimedScan.of(scan, present)
+    return Levels.bind(TimedScan.of(scan, present), plan, time)
         .withBaseline(
             Baseline.newBuilder()
                 .setWeeks(kind == Kind.WEEKS ? parts.size() : 0)

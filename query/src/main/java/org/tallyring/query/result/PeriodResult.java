@@ -28,7 +28,7 @@ public record PeriodResult(
         time.label().toBuilder()
             .setAsOfTime(ProtoTimes.timestamp(scan.getAsOfMillis()))
             .setRevision(scan.getRevision())
-            .setExact(maxError == 0 && quality.getStandardError() == 0)
+            .setExact(time.label().getExact() && maxError == 0 && quality.getStandardError() == 0)
             .setMaxError(maxError)
             .setStandardError(quality.getStandardError())
             .setRangesTotal(rangesTotal)

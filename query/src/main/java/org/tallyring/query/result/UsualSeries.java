@@ -17,6 +17,7 @@ import org.tallyring.proto.v1.Anomalies;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.query.plan.Levels;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.Slices;
@@ -46,7 +47,7 @@ public final class UsualSeries {
     this.plan = plan;
     this.time = time;
     this.series = series;
-    level = plan.request().getStep() == Window.WINDOW_DAY ? WindowLevel.DAY : WindowLevel.HOUR;
+    level = series.label().getWindow() == Window.WINDOW_DAY ? WindowLevel.DAY : WindowLevel.HOUR;
     fromMillis =
         Math.max(
             time.extent().orElseThrow().firstHourMillis(time.width()), time.kept().from(level));
@@ -75,8 +76,9 @@ public final class UsualSeries {
             .clearCountKeys()
             .clearZeros();
     earlier.forEach(step -> scan.addSlices(Slices.period(List.of(step))));
+    scan.setPeriod(scan.getSlices(0));
     return Optional.of(
-        series.withScan(scan.setPeriod(scan.getSlices(0)).build(), earlier.get(0).endMillis()));
+        series.withScan(Levels.bind(scan.build(), plan, time), earlier.get(0).endMillis()));
   }
 
   /** The response if ranges are missing, whose counts would look like a drop. */

@@ -44,7 +44,7 @@ final class ColumnReader {
 
   private final Scan scan;
   private final ScanColumn column;
-  private final @Nullable BucketSet baseline;
+  private final int index;
   private final @Nullable MetricCells cells;
   private final int keys;
   private final boolean @Nullable [] matching;
@@ -80,7 +80,7 @@ final class ColumnReader {
       Runnable checkpoint) {
     this.scan = scan;
     this.column = scan.plan().getColumns(index);
-    this.baseline = scan.baseline(index).orElse(null);
+    this.index = index;
     this.cells = counts.metric(column.getMetric());
     this.keys = counts.keys().size();
     this.matching = matching;
@@ -113,7 +113,7 @@ final class ColumnReader {
 
   GroupColumn read(BucketSet time, GroupColumn.Mode mode) {
     if (column.getFiltersCount() == 0) {
-      return unlabelled(baseline == null ? time : baseline, mode);
+      return unlabelled(scan.timeOf(index, time), mode);
     }
     return split(time, UNSPLIT, mode).getOrDefault(UNSPLIT, emptyColumn(mode));
   }
@@ -136,7 +136,7 @@ final class ColumnReader {
 
   /** The groups that have cells, or with zeros all groups, by their values of some labels. */
   Map<String, GroupColumn> split(BucketSet groupTime, String by, GroupColumn.Mode mode) {
-    BucketSet time = baseline == null ? groupTime : baseline;
+    BucketSet time = scan.timeOf(index, groupTime);
     Routes route = routes.computeIfAbsent(by, this::route);
     GroupColumn[] groups = new GroupColumn[FIRST_VALUE + route.values().size()];
     Arrays.setAll(groups, group -> emptyColumn(mode));
@@ -236,7 +236,8 @@ final class ColumnReader {
       OptionalLong stored = total == null ? OptionalLong.empty() : cells.total(interval);
       if (total != null && stored.isPresent()) {
         total.add(0, stored.getAsLong());
-      } else if (baseline != null
+      } else if (column.hasBaseline()
+          && !column.getLevel()
           && scan.plan().getScoring().getBaselineMillis() > 0
           && cells.kind() == MetricCells.Kind.DISTINCT) {
         Router ofInterval = router.empty();
@@ -283,7 +284,7 @@ final class ColumnReader {
 
   CountQuality quality() {
     CountQuality quality = CountQuality.getDefaultInstance();
-    for (Interval interval : (baseline == null ? scan.period() : baseline).added()) {
+    for (Interval interval : scan.timeOf(index, scan.period()).added()) {
       quality = cells == null ? quality : Qualities.sum(quality, cells.quality(interval));
     }
     return quality;

@@ -2,9 +2,11 @@ package org.tallyring.query.scan;
 
 import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,10 @@ public final class Scan {
   private final BucketSet period;
   private final List<BucketSet> slices;
   private final List<Optional<BucketSet>> baselines;
+
+  /** For each column, the times that it reads instead of some slices. */
+  private final List<Map<BucketSet, BucketSet>> sliceBaselines = new ArrayList<>();
+
   private final Map<String, List<Interval>> bounds = new LinkedHashMap<>();
 
   /** Sorted. Lazy, because a read of a fresh view does not need it. */
@@ -55,9 +61,19 @@ public final class Scan {
     List<Interval> shared =
         enclosing(Stream.concat(Stream.of(period), slices.stream()).flatMap(BucketSet::intervals));
     for (int i = 0; i < baselines.size(); i++) {
+      List<Period> given = plan.getColumns(i).getSliceBaselinesList();
+      Map<BucketSet, BucketSet> bySlice = new HashMap<>();
+      for (int slice = 0; slice < Math.min(given.size(), slices.size()); slice++) {
+        bySlice.put(slices.get(slice), BucketSet.of(given.get(slice), calendar));
+      }
+      sliceBaselines.add(bySlice);
+      Stream<Interval> ofSlices = bySlice.values().stream().flatMap(BucketSet::intervals);
       bounds.merge(
           plan.getColumns(i).getMetric(),
-          baselines.get(i).map(baseline -> enclosing(baseline.intervals())).orElse(shared),
+          baselines
+              .get(i)
+              .map(baseline -> enclosing(Stream.concat(baseline.intervals(), ofSlices)))
+              .orElse(shared),
           (one, other) -> enclosing(Stream.concat(one.stream(), other.stream())));
     }
   }
@@ -203,7 +219,8 @@ public final class Scan {
     return slices;
   }
 
-  Optional<BucketSet> baseline(int column) {
-    return baselines.get(column);
+  /** The time that a column reads for the time of a group. */
+  BucketSet timeOf(int column, BucketSet group) {
+    return sliceBaselines.get(column).getOrDefault(group, baselines.get(column).orElse(group));
   }
 }

@@ -2,8 +2,12 @@ package org.tallyring.query.scan;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.List;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.ProbePosition;
 import org.tallyring.proto.internal.v1.ScanGroupOrBuilder;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanRequestOrBuilder;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -12,6 +16,9 @@ public final class ScanLimits {
 
   /** Maximum number of groups, and of ranked keys, in a result. */
   public static final int MAX_ROWS = 100_000;
+
+  /** Maximum number of rows that all ranges build for named keys with zeros: about 50 MB. */
+  private static final int MAX_ZEROS = 200_000;
 
   /** Maximum total size of the sketches in a result, in bytes. */
   private static final long MAX_SKETCH_BYTES = 32 << 20;
@@ -30,6 +37,20 @@ public final class ScanLimits {
             + ". Add a filter, or use a shorter time, a longer step or a smaller k");
   }
 
+  /**
+   * Rejects a scan that would build too many rows, before any range starts it. With zeros, a range
+   * builds up to {@code k} rows of its named keys in every slice, even if nothing was counted.
+   *
+   * @param periods the number of such scans that run at the same time
+   */
+  public static void checkZeros(ScanRequestOrBuilder request, int ranges, int periods) {
+    ScanPlan plan = request.getPlan();
+    long keys = Math.min(plan.getKeysCount(), (long) request.getRows().getK() * ranges);
+    if (plan.getZeros() && keys * plan.getSlicesCount() * periods > MAX_ZEROS) {
+      throw exceeded("200,000 rows of keys in steps");
+    }
+  }
+
   /** Counts groups and rows, and throws once there are too many. */
   public void add(int newGroups, int newRows) {
     groups += newGroups;
@@ -39,12 +60,15 @@ public final class ScanLimits {
     }
   }
 
+  /** The number of rows around some probes. */
+  public static int neighbors(List<ProbePosition> positions) {
+    return positions.stream()
+        .mapToInt(position -> position.getAboveCount() + position.getBelowCount())
+        .sum();
+  }
+
   void add(ScanGroupOrBuilder group) {
-    int neighbors =
-        group.getPositionsList().stream()
-            .mapToInt(position -> position.getAboveCount() + position.getBelowCount())
-            .sum();
-    add(1, group.getRowsCount() + neighbors);
+    add(1, group.getRowsCount() + neighbors(group.getPositionsList()));
     for (Sum sum : group.getSumsList()) {
       sketchBytes += sum.getUsers().size();
     }

@@ -139,11 +139,12 @@ public enum QueryForm {
   }
 
   /**
-   * A series is by the hour, and of the day before its end unless its steps are longer than that.
+   * A series has an automatic step, and is of the day before its end unless its steps are longer
+   * than that.
    */
   private static void series(QueryRequest.Builder request) {
     if (request.getStep() == Window.WINDOW_UNSPECIFIED) {
-      request.setStep(Window.WINDOW_HOUR);
+      request.setStep(Window.WINDOW_HOUR).setAutoStep(true);
     }
     WindowSelector.Builder window = request.getWindowBuilder();
     if (window.getWindow() == Window.WINDOW_UNSPECIFIED

@@ -151,7 +151,9 @@ final class QueryParameters {
 
   private void step(String text) {
     String name = STEP_ALIASES.getOrDefault(text, text);
-    if (STEPS.contains(name)) {
+    if (name.equals("auto")) {
+      request.setStep(Window.WINDOW_HOUR).setAutoStep(true);
+    } else if (STEPS.contains(name)) {
       request.setStep(Window.valueOf(constant("WINDOW_", name)));
     } else if (TimeSelection.isSpan(SpanText.length(text))) {
       Selections.withStep(request, SpanText.length(text));
@@ -159,7 +161,8 @@ final class QueryParameters {
       throw badWindow(
           "step",
           text,
-          String.join(", ", STEPS)
+          "auto, "
+              + String.join(", ", STEPS)
               + ", or a length of "
               + TimeSelection.SPAN_RULE
               + " such as 5m, 6h or 2d");

@@ -72,7 +72,12 @@ public final class ResultDocument {
           total(document, compared);
         }
       }
-      case KIND_TIME -> nested(document, response.getTotal(), 0);
+      case KIND_TIME -> {
+        nested(document, response.getTotal(), 0);
+        if (compared != null) {
+          document.put("compared", compared);
+        }
+      }
       case KIND_COHORT -> document.put("cohorts", list(response.getTotal(), this::cohort));
       case KIND_FUNNEL_STEP -> {
         document.put(

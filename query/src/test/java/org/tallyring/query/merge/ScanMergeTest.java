@@ -1,6 +1,7 @@
 package org.tallyring.query.merge;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -10,7 +11,10 @@ import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.CountQuality;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.Sum;
@@ -60,6 +64,24 @@ final class ScanMergeTest {
               ScanResponse::getRangesCount)
           .containsExactly(10L, 5L, maxError(9), 2);
     }
+  }
+
+  @Test
+  void theNeighborsOfAllRangesCountAgainstTheLimit() {
+    ScanMerge merge =
+        new ScanMerge(
+            ScanRequest.newBuilder().setRows(RowSelection.newBuilder().setNeighbors(100)).build());
+    ScanResponse.Builder part = part(0);
+    for (int slice = 0; slice < 1_000; slice++) {
+      part.addGroupsBuilder()
+          .setId(GroupId.newBuilder().setSlice(slice))
+          .addPositionsBuilder()
+          .addAllAbove(Collections.nCopies(50, KeyRow.getDefaultInstance()))
+          .addAllBelow(Collections.nCopies(50, KeyRow.getDefaultInstance()));
+    }
+    merge.add(part.build());
+
+    assertThatThrownBy(() -> merge.add(part.build())).hasMessageContaining("100,000 ranked keys");
   }
 
   private static CountQuality maxError(long error) {

@@ -135,7 +135,7 @@ final class TimePlannerTest {
     "step=day&last=7d&compare=period, 02-28T12:30, 03-06T12:30",
     "step=6h&last=24h&compare=week, 03-05T12:30, 03-06T12:30",
     "step=week&window=month&at=2024-02&compare=week, 01-25T00:00, 02-23T00:00",
-    "step=month&start=2024-03-05&end=2024-03-31&compare=period, 02-05T00:00, 02-29T00:00"
+    "step=month&start=2024-03-05&end=2024-03-31&compare=period, 02-05T00:00, 03-01T00:00"
   })
   void aClippedStepIsComparedWithTheSamePartOfTheEarlierStep(
       String query, String start, String end) {
@@ -169,7 +169,10 @@ final class TimePlannerTest {
     assertTiles(earlier.scan().getPeriod(), start, start + 24 * HOUR);
   }
 
-  /** The oracle walks the earlier time on java.time's clock, in the shortest buckets of a step. */
+  /**
+   * The oracle walks the earlier time on java.time's clock. Next to a change of clocks, the earlier
+   * steps need only join without a gap or an overlap.
+   */
   @ParameterizedTest
   @CsvSource({
     "Europe/Berlin, 2023-10-29", "Europe/Berlin, 2023-03-26",
@@ -192,6 +195,14 @@ final class TimePlannerTest {
         TimedScan present =
             TimePlanner.plan(
                 plan, Timeline.of(plan, Fixtures.NOW, KeptBuckets.EVERYTHING, Optional.empty()));
+        TimedScan earlier = Objects.requireNonNull(present.earlier());
+        Period.Builder all = Period.newBuilder();
+        earlier.scan().getSlicesList().forEach(all::mergeFrom);
+        assertTiles(
+            all.build(),
+            day.minusDays(10).atStartOfDay(zone).toInstant().toEpochMilli(),
+            day.minusDays(3).atStartOfDay(zone).toInstant().toEpochMilli());
+        long changeMillis = namespace.getTimeZone().getChangeSeconds(0) * 1_000;
         for (int i = 0; i < present.starts().size(); i++) {
           long start = present.starts().get(i);
           if (i == 0 || i == present.starts().size() - 1) {
@@ -199,16 +210,19 @@ final class TimePlannerTest {
             continue;
           }
           long length = minutes * 60_000;
+          if (start <= changeMillis + 2 * HOUR && changeMillis <= present.starts().get(i + 1)) {
+            continue;
+          }
           long from = local(zone, start) / length * length - 168 * HOUR;
           long first = start - 240 * HOUR;
           while (local(zone, first) < from) {
             first += HOUR / 4;
           }
           long end = first;
-          while (local(zone, end) >= from && local(zone, end) < from + length) {
+          while (local(zone, end) < from + length) {
             end += HOUR / 4;
           }
-          assertTiles(Objects.requireNonNull(present.earlier()).scan().getSlices(i), first, end);
+          assertTiles(earlier.scan().getSlices(i), first, end);
         }
       }
     }

@@ -35,7 +35,10 @@ final class QualityMessages {
       }
     }
     label.setExact(
-        label.getMaxError() == 0 && label.getStandardError() == 0 && !label.getSampled());
+        label.getExact()
+            && label.getMaxError() == 0
+            && label.getStandardError() == 0
+            && !label.getSampled());
     if (since != CountQuality.NOTHING_MISSING) {
       label.setSinceTime(ProtoTimes.timestamp(since));
     }

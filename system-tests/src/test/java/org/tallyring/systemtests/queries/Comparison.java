@@ -5,10 +5,13 @@ import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
+import java.time.temporal.TemporalAdjusters;
 import java.time.zone.ZoneOffsetTransition;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The time of a query, and the earlier time that {@code compare} selects. */
@@ -30,10 +33,7 @@ record Comparison(QuerySpec query, Interval present) {
     }
     if (query.step().isPresent()) {
       // A series is compared with the steps that are retained.
-      List<Interval> parts =
-          present.steps(query.step().get()).stream()
-              .flatMap(start -> earlierPart(start).stream())
-              .toList();
+      List<Interval> parts = List.copyOf(earlierParts().values());
       return parts.stream()
           .map(Interval::start)
           .min(Comparator.naturalOrder())
@@ -49,40 +49,72 @@ record Comparison(QuerySpec query, Interval present) {
         .filter(query::isRetained);
   }
 
-  /** The retained time with which the step that starts at a time is compared. */
-  Optional<Interval> earlierPart(ZonedDateTime start) {
-    Unit unit = query.step().orElseThrow();
-    Interval step = Interval.of(unit, start);
-    if (!query.has("compare") || !exists(step.start())) {
-      return Optional.empty();
-    }
-    // A span goes back by its length, and any other time by the number of its steps.
-    int steps = query.time().steps(unit).steps(unit).size();
-    Interval then =
-        Interval.of(
-            unit,
-            query.option("compare").equals("period")
-                ? unit.plus(step.start(), -steps)
-                : shift(step.start()));
-    Interval part =
-        new Interval(
-            sameTime(start, step, then),
-            present.end().isBefore(step.end()) ? sameTime(present.end(), step, then) : then.end());
-    return Optional.of(part)
-        .filter(each -> each.start().isBefore(each.end()) && query.shop().covers(each, unit));
+  /** The steps of a series by their starts. The first and the last are clipped. */
+  Map<ZonedDateTime, Interval> parts() {
+    Map<ZonedDateTime, Interval> parts = new LinkedHashMap<>();
+    query
+        .step()
+        .ifPresent(unit -> {
+          for (ZonedDateTime start : present.steps(unit)) {
+            ZonedDateTime end = Interval.of(unit, start).end();
+            parts.put(start, new Interval(start, end.isAfter(present.end()) ? present.end() : end));
+          }
+        });
+    return parts;
   }
 
-  private ZonedDateTime sameTime(ZonedDateTime time, Interval step, Interval then) {
-    Unit unit = query.step().orElseThrow();
-    if (unit.compareTo(Unit.DAY) < 0) {
-      return then.start().plus(Duration.between(step.start(), time));
+  /**
+   * The retained time with which each step is compared. Each begins where the previous one ends.
+   */
+  Map<ZonedDateTime, Interval> earlierParts() {
+    Map<ZonedDateTime, Interval> earlier = new LinkedHashMap<>();
+    if (query.step().isEmpty() || !query.has("compare")) {
+      return earlier;
     }
-    ChronoUnit by = unit.isMonths() ? ChronoUnit.MONTHS : ChronoUnit.DAYS;
-    LocalDateTime local =
-        time.toLocalDateTime()
-            .minus(by.between(then.start().toLocalDate(), step.start().toLocalDate()), by);
-    ZoneOffsetTransition change = time.getZone().getRules().getTransition(local);
-    return (change != null && change.isGap() ? change.getDateTimeAfter() : local)
+    ZonedDateTime start = boundary(present.start(), Duration.ZERO);
+    for (Interval part : parts().values()) {
+      ZonedDateTime end = boundary(part.end(), Duration.ofSeconds(1));
+      if (end.isAfter(start)) {
+        Interval then = new Interval(start, end);
+        if (query.shop().covers(then, query.step().get())) {
+          earlier.put(part.start(), then);
+        }
+        start = end;
+      }
+    }
+    return earlier;
+  }
+
+  /** The earlier boundary of a step, which is read on the clock of some time before it. */
+  private ZonedDateTime boundary(ZonedDateTime time, Duration before) {
+    Unit unit = query.step().orElseThrow();
+    boolean asTotal = !query.time().isSpan() && !unit.isMonths() && present.isWhole(Unit.DAY);
+    boolean months = asTotal ? present.isWhole(Unit.MONTH) : unit.isMonths();
+    // A span goes back by its length, and any other time by the number of its steps.
+    ZonedDateTime first = unit.floor(present.start());
+    Interval period =
+        asTotal
+            ? present
+            : new Interval(unit.plus(first, -query.time().steps(unit).steps(unit).size()), first);
+    String compare = query.option("compare");
+    if (compare.equals("period") && !asTotal && unit.compareTo(Unit.DAY) < 0) {
+      return time.minus(period.length());
+    }
+    LocalDateTime local = time.minus(before).toLocalDateTime().plus(before);
+    ChronoUnit by = months && !compare.equals("week") ? ChronoUnit.MONTHS : ChronoUnit.DAYS;
+    LocalDateTime earlier =
+        local.minus(
+            switch (compare) {
+              case "week" -> 7;
+              case "year" -> months ? 12 : 364;
+              default -> by.between(period.start(), period.end());
+            },
+            by);
+    if (by == ChronoUnit.MONTHS && earlier.getDayOfMonth() != local.getDayOfMonth()) {
+      earlier = earlier.toLocalDate().with(TemporalAdjusters.firstDayOfNextMonth()).atStartOfDay();
+    }
+    ZoneOffsetTransition change = time.getZone().getRules().getTransition(earlier);
+    return (change != null && change.isGap() ? change.getDateTimeAfter() : earlier)
         .atZone(time.getZone());
   }
 
@@ -92,7 +124,7 @@ record Comparison(QuerySpec query, Interval present) {
   }
 
   private ZonedDateTime shift(ZonedDateTime time) {
-    Optional<Unit> unit = query.step().or(query.time()::window);
+    Optional<Unit> unit = query.time().window();
     boolean months =
         unit.map(Unit::isMonths).orElse(query.time().isDateRange() && present.isWhole(Unit.MONTH));
     if (query.option("compare").equals("week")) {

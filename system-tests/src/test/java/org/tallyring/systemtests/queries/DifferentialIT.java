@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -182,6 +183,27 @@ final class DifferentialIT {
             .findFirst()
             .orElseThrow();
     findings.check("CLI", ranking, ExpectedDocument.of(warehouse, ranking), surfaces.cli(ranking));
+    findings.assertNone();
+  }
+
+  @Test
+  void seriesWithoutAStepEqualSql() {
+    Findings findings = new Findings();
+    Surfaces surfaces = new Surfaces(cluster);
+    for (Unit step : List.of(Unit.HOUR, Unit.DAY, Unit.MONTH)) {
+      generate(SEED + 4)
+          .filter(query -> query.is("series") && query.step().equals(Optional.of(step)))
+          .filter(query -> query.automaticStep() == step)
+          .limit(5)
+          .forEach(query -> {
+            Map<String, Object> expected = ExpectedDocument.of(warehouse, query);
+            Query built = JavaQueries.of(query).autoStep();
+            findings.check("GET", query, expected, surfaces.get(query.withStep("")));
+            findings.check("POST", query, expected, surfaces.post(query.withStep("auto")));
+            findings.check(
+                "Java", query, expected, JavaQueries.document(built, client(query).query(built)));
+          });
+    }
     findings.assertNone();
   }
 

@@ -24,7 +24,7 @@ final class ExpectedActivity {
               .formatted(
                   increments,
                   FilterSql.conditions(
-                      query, where -> FilterSql.sum(where.metric(), query.interval().sql())));
+                      query, where -> FilterSql.count(query, where, query.interval())));
     }
     return query.is("cohorts")
         ? cohorts(

@@ -21,6 +21,9 @@ final class ExpectedDocument {
     } else {
       addCounts(document, warehouse, query);
     }
+    if (query.time().isRounded()) {
+      document.putAll(Map.of("exact", false, "wider", true));
+    }
     if (!query.key().isEmpty()) {
       document.put("id", query.key());
     }
@@ -54,10 +57,15 @@ final class ExpectedDocument {
     Ranker ranker = new Ranker(query, baseline);
     Groups now =
         new Groups(
-            warehouse, query, query.interval(), baseline.map(Baseline::parts).orElse(List.of()));
+            warehouse,
+            query,
+            query.interval(),
+            Comparison.of(query).parts(),
+            baseline.map(Baseline::parts).orElse(List.of()));
     Optional<Interval> before = Comparison.of(query).earlier();
     Optional<Groups> earlier =
-        before.map(interval -> new Groups(warehouse, query, interval, List.of()));
+        before.map(interval ->
+            new Groups(warehouse, query, interval, Comparison.of(query).earlierParts(), List.of()));
     ExpectedRows rows = new ExpectedRows(ranker, now, earlier, hours);
 
     long listed = now.total(GroupId.ROOT).count(query.metric());
@@ -66,6 +74,7 @@ final class ExpectedDocument {
     } else {
       rows.addTimeOrKeys(document, "");
       if (query.step().isPresent()) {
+        before.ifPresent(interval -> document.put("compared", metadata(query, interval)));
         return;
       }
     }

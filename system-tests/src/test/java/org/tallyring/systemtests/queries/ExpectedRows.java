@@ -1,17 +1,14 @@
 package org.tallyring.systemtests.queries;
 
-import java.time.DayOfWeek;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.systemtests.queries.Groups.GroupId;
 import org.tallyring.systemtests.queries.Ranker.Ranked;
@@ -106,10 +103,7 @@ final class ExpectedRows {
               .map(start -> point(value, start))
               .toList());
     } else if (query.cycle().isPresent()) {
-      Stream<String> slots =
-          query.cycle().get().equals("weekday")
-              ? Stream.of(DayOfWeek.values()).map(day -> day.name().toLowerCase(Locale.ROOT))
-              : IntStream.range(0, 24).mapToObj(Integer::toString);
+      Stream<String> slots = Groups.slotsOf(query.cycle().get());
       fields.put("by", query.cycle().get());
       fields.put(
           "rows",
@@ -127,16 +121,12 @@ final class ExpectedRows {
   }
 
   private Map<String, Object> point(String value, ZonedDateTime start) {
+    GroupId id = new GroupId(value, Interval.text(start));
     return timeRow(
         "start",
         Interval.text(start),
-        stepAt(value, start),
-        Comparison.of(query).earlierPart(start).map(part -> stepAt(value, part.start())));
-  }
-
-  private GroupId stepAt(String value, ZonedDateTime time) {
-    return new GroupId(
-        value, Long.toString(query.step().orElseThrow().floor(time).toEpochSecond()));
+        id,
+        Optional.of(id).filter(_ -> earlier.filter(groups -> groups.hasStep(start)).isPresent()));
   }
 
   private Map<String, Object> timeRow(
@@ -235,7 +225,9 @@ final class ExpectedRows {
       fields.put(
           "included",
           query.list("include").stream()
-              .collect(Collectors.toMap(name -> name, name -> query.amount(name, sums))));
+              .collect(
+                  Collectors.toMap(
+                      name -> name, name -> query.amount(query.shop().column(name), sums))));
     }
     if (query.is("trending")) {
       fields.put("baseline_count", query.amount(sums.baseline()));

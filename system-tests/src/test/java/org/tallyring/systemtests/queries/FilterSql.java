@@ -60,6 +60,15 @@ final class FilterSql {
         .collect(Collectors.joining("", "true", ""));
   }
 
+  /** The count of a condition in an interval, or its level at the end of that. */
+  static String count(QuerySpec query, Where condition, Interval interval) {
+    return sum(
+        condition.metric(),
+        query.isLevel(condition.column())
+            ? "t < " + interval.end().toEpochSecond()
+            : interval.sql());
+  }
+
   static String sum(String metric, String when) {
     return "sum(CASE WHEN metric = '%s' AND %s THEN delta ELSE 0 END)::BIGINT"
         .formatted(metric, when);

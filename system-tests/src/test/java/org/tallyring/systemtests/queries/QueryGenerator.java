@@ -77,7 +77,7 @@ final class QueryGenerator {
    */
   private static boolean readsItsMetricTwice(QuerySpec query) {
     return query.filtersMetricOnly()
-        && query.list("include").contains(query.metric())
+        && query.option("include").contains(query.metric())
         && !query.where().stream().allMatch(Where::isCondition);
   }
 
@@ -196,7 +196,7 @@ final class QueryGenerator {
       Map<String, String> options, Shop shop, String command, List<String> metrics) {
     String a = pick(metrics);
     String b = pick(metrics);
-    maybe(options, 35, "include", a, String.join(",", metrics));
+    maybe(options, 35, "include", a, b + "@all", String.join(",", metrics));
     if (command.equals("trending")) {
       maybe(options, 85, "min_count", "1", "1", "3");
       maybe(options, 15, "baseline_hours", "1", "24", "168");
@@ -242,11 +242,11 @@ final class QueryGenerator {
           Stream.of(-1, 0, 1, 2, 3, 10)
               .map(times -> shop.amount(name, times * shop.denomination(name)).toPlainString())
               .toList();
-      where.add(filter(name, operator, limits));
+      where.add(filter(name + (chance(30) ? "@all" : ""), operator, limits));
     }
     if (options.containsKey("compare") && !groupsByTime(options) && chance(25)) {
       where.add(
-          new Where("compared." + pick(Shop.METRICS), pick(List.of(">", "=", "<=")), List.of("0")));
+          new Where("compared." + pick(Shop.COLUMNS), pick(List.of(">", "=", "<=")), List.of("0")));
     }
     return where;
   }

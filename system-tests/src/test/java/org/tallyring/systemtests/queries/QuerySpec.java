@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A generated query.
@@ -71,6 +72,32 @@ record QuerySpec(
 
   boolean hasComparedCondition() {
     return where.stream().anyMatch(Where::isOfEarlierTime);
+  }
+
+  boolean isLevel(String name) {
+    return shop.column(name).endsWith("@all");
+  }
+
+  boolean hasLevels() {
+    return list("include").stream().anyMatch(this::isLevel)
+        || where.stream().map(Where::column).anyMatch(this::isLevel);
+  }
+
+  /** The same query with another step, or without the parameter if that is empty. */
+  QuerySpec withStep(String step) {
+    Map<String, String> others = new TreeMap<>(options);
+    others.compute("step", (_, _) -> step.isEmpty() ? null : step);
+    return new QuerySpec(shop, command, metric, key, time, where, others);
+  }
+
+  /** The shortest step that is retained from the start, and has at most 10,000 points. */
+  Unit automaticStep() {
+    Interval whole = time.interval();
+    return Stream.of(Unit.HOUR, Unit.DAY)
+        .filter(unit -> shop.retains(unit, unit.floor(whole.start())))
+        .filter(unit -> whole.steps(unit).size() <= 10_000)
+        .findFirst()
+        .orElse(Unit.MONTH);
   }
 
   /** A compared count comes with its rank. */

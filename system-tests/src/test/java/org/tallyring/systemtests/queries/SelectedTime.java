@@ -47,6 +47,9 @@ record SelectedTime(Map<String, String> parameters, Interval interval, WindowSel
     if (kind < 15) {
       return span(shop, boundary, random);
     }
+    if (kind == 15) {
+      return roundedSpan(shop, random);
+    }
     Unit first = UNITS.get(random.nextInt(5));
     ZonedDateTime start = first.floor(unit.plus(boundary, -random.nextInt(1, 15)));
     return new SelectedTime(
@@ -80,6 +83,20 @@ record SelectedTime(Map<String, String> parameters, Interval interval, WindowSel
             text(end, random)),
         interval,
         WindowSelection.lastUntil(Duration.ofHours(hours), end.toInstant()));
+  }
+
+  /** A span of under 10 minutes that ends within a minute. */
+  private static SelectedTime roundedSpan(Shop shop, Random random) {
+    int minutes = random.nextInt(1, 10);
+    ZonedDateTime end = shop.watermark().plusMinutes(random.nextInt(-2, 10));
+    return new SelectedTime(
+        Map.of("last", minutes + "m", "at", text(end, random)),
+        new Interval(end.minusMinutes(minutes), end).widen(Unit.MINUTE),
+        WindowSelection.lastUntil(Duration.ofMinutes(minutes), end.toInstant()));
+  }
+
+  boolean isRounded() {
+    return parameters.getOrDefault("last", "").endsWith("m");
   }
 
   private static String text(ZonedDateTime time, Random random) {
@@ -126,7 +143,7 @@ record SelectedTime(Map<String, String> parameters, Interval interval, WindowSel
   Interval steps(Unit step) {
     Interval steps = interval.widen(step);
     String last = parameters.getOrDefault("last", "");
-    if (last.isEmpty()) {
+    if (last.isEmpty() || isRounded()) {
       return steps;
     }
     long hours =

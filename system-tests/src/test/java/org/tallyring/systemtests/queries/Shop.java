@@ -24,6 +24,11 @@ enum Shop {
   NEW_YORK("America/New_York", true);
 
   static final List<String> METRICS = List.of("views", "carts", "sales");
+
+  /** The count of each metric, and then its level. */
+  static final List<String> COLUMNS =
+      Stream.concat(METRICS.stream(), METRICS.stream().map(name -> name + "@all")).toList();
+
   static final List<String> COUNTRIES = List.of("DE", "FR", "US", "Korea, Republic of", "none");
   static final List<String> DEVICES = List.of("phone", "desktop", "none");
 
@@ -54,7 +59,30 @@ enum Shop {
   }
 
   int scale(String metric) {
-    return this == ADELAIDE ? List.of("carts", "views", "sales").indexOf(metric) : 0;
+    return this == ADELAIDE ? List.of("carts", "views", "sales").indexOf(metricOf(metric)) : 0;
+  }
+
+  static String metricOf(String column) {
+    return column.replace("@all", "");
+  }
+
+  /** The column that a name means in a condition or in {@code include}. */
+  String column(String name) {
+    return hasMinimum(name) ? name + "@all" : name;
+  }
+
+  private boolean hasMinimum(String metric) {
+    return this == NEW_YORK && metric.equals("carts");
+  }
+
+  private Map<String, Object> definition(String metric) {
+    Map<String, Object> definition =
+        new HashMap<>(Map.of("name", metric, "labels", labels(metric), "scale", scale(metric)));
+    if (hasMinimum(metric)) {
+      // So low that it rejects nothing.
+      definition.put("minimum", -1_000_000);
+    }
+    return definition;
   }
 
   /** The decimal value of a count, which the oracle keeps in minor units. */
@@ -78,11 +106,7 @@ enum Shop {
   Map<String, Object> definition() {
     Map<String, Object> definition = new HashMap<>();
     definition.put("name", namespace());
-    definition.put(
-        "metrics",
-        METRICS.stream()
-            .map(name -> Map.of("name", name, "labels", labels(name), "scale", scale(name)))
-            .toList());
+    definition.put("metrics", METRICS.stream().map(this::definition).toList());
     if (this != UTC) {
       definition.put("time_zone", zone.getId());
     }

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
  * The counts of a key or a group.
  *
  * @param name the key or the label value
- * @param counts one per metric of {@link Shop#METRICS}
+ * @param counts one per column of {@link Shop#COLUMNS}
  * @param references the count in each of the four possible references of a trend
  */
 record Sums(String name, List<Long> counts, List<Long> references) {
@@ -15,7 +15,7 @@ record Sums(String name, List<Long> counts, List<Long> references) {
   static Sums of(String name, List<Sums> parts) {
     return new Sums(
         name,
-        Shop.METRICS.stream()
+        Shop.COLUMNS.stream()
             .map(metric -> parts.stream().mapToLong(part -> part.count(metric)).sum())
             .toList(),
         IntStream.range(0, 4)
@@ -24,7 +24,7 @@ record Sums(String name, List<Long> counts, List<Long> references) {
   }
 
   long count(String metric) {
-    return counts.get(Shop.METRICS.indexOf(metric));
+    return counts.get(Shop.COLUMNS.indexOf(metric));
   }
 
   long baseline() {

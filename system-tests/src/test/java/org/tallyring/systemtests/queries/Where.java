@@ -15,6 +15,10 @@ record Where(String name, String operator, List<String> values) {
   }
 
   String metric() {
+    return Shop.metricOf(column());
+  }
+
+  String column() {
     return name.replace("compared.", "");
   }
 

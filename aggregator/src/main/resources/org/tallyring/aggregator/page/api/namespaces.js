@@ -39,5 +39,8 @@ export const isApproximate = (metric) => ["morris", "distinct", "heavy_hitters"]
 
 export const keepsValues = (metric) => ["max", "min", "last"].includes(metric.strategy);
 
+/** As an included metric, it has its level at the end of the period, and not its count in the period. */
+export const isLevel = (metric) => metric.minimum !== undefined || metric.strategy === "last";
+
 /** 0 is a value, but no count. */
 export const hasCount = (count, metric) => (keepsValues(metric) ? (count ?? null) !== null : Number(count ?? 0) !== 0);

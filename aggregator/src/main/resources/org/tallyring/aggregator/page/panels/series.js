@@ -68,7 +68,7 @@ function render({ response, step }, view) {
   const legend = element("p", { id: "legend" },
     element("span", { class: "swatch" }, metric.name),
     isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`,
-      // Steps are compared with whole steps earlier, which may not be the dates of the total's comparison.
+      // The tile compares only the elapsed part of a period in progress, and the line all of it.
       response.compared && ` (${formatInterval(response.compared, zone)})`),
     points.some((point) => point.high) && element("span", { class: "swatch usual" }, "usual range"),
     points.some((point) => point.alerts.length > 0) && element("span", { class: "swatch alert" }, "alert"));

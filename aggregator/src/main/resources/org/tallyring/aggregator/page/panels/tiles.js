@@ -1,7 +1,7 @@
 // A tile per metric, with its total and its change. A tile selects its metric.
 
 import { ignoring } from "../api/http.js";
-import { hasCount, holdsEveryKey, isApproximate, keepsValues } from "../api/namespaces.js";
+import { hasCount, holdsEveryKey, isApproximate, isLevel, keepsValues } from "../api/namespaces.js";
 import { MAX_INCLUDED } from "../api/query.js";
 import { count } from "../format/numbers.js";
 import { formatCutoff, formatInterval } from "../format/times.js";
@@ -46,8 +46,10 @@ async function loadRetained(view, names) {
 async function load(view) {
   const metrics = view.namespace.metrics.filter((metric) => hasTotal(metric, view));
   // A response is as approximate as its worst metric, and that of the selected one describes the page.
-  const exact = metrics.filter((metric) => !isApproximate(metric)).map(({ name }) => name);
-  const batches = metrics.filter(isApproximate).map(({ name }) => loadRetained(view, [name]));
+  // A tile shows the count in the period, as the chart does, which `include` lacks for a level.
+  const isAlone = (metric) => isApproximate(metric) || isLevel(metric);
+  const exact = metrics.filter((metric) => !isAlone(metric)).map(({ name }) => name);
+  const batches = metrics.filter(isAlone).map(({ name }) => loadRetained(view, [name]));
   while (exact.length > 0) {
     batches.push(loadRetained(view, exact.splice(0, 1 + MAX_INCLUDED)));
   }

@@ -22,6 +22,7 @@ public record Comparison(Resolved present, @Nullable Interval before) {
         interval,
         present.isSpan(),
         false,
+        true,
         new Now(nowMillis, latenessMillis).stateOf(interval),
         present.period());
   }

@@ -1,13 +1,6 @@
 package org.tallyring.topology.window;
 
-import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.Period;
-import java.time.ZoneOffset;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +16,6 @@ record DateRange(
 
   private static final List<WindowLevel> FINEST_FIRST =
       List.of(WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH);
-  private static final int WEEK_DAYS = 7;
-  private static final int YEAR_WEEKS = 52;
 
   /** Resolves this range to buckets. {@link KeptBuckets#cover} says which of them to read. */
   Resolved resolve(Now now, BucketWidth width, KeptBuckets kept) {
@@ -39,7 +30,7 @@ record DateRange(
             calendar,
             kept.from(interval.level()));
       }
-      return new Resolved(interval, false, false, now.stateOf(interval), period);
+      return new Resolved(interval, false, false, true, now.stateOf(interval), period);
     }
     long from = start.by(calendar).timeMillis();
     long until =
@@ -109,16 +100,20 @@ record DateRange(
       Earlier earlier, boolean cutAtNow, Now now, BucketWidth width, KeptBuckets kept) {
     Resolved present = resolve(now, width, kept);
     Interval whole = present.interval();
-    LongUnaryOperator shift = shift(earlier, whole, width);
-    long earlierStart = shift.applyAsLong(whole.startMillis());
+    if (earlier == Earlier.WEEK && whole.level() == WindowLevel.MONTH && period != null) {
+      throw new IllegalArgumentException(
+          "compare: week (expected: period or year for a quarter or a year)");
+    }
+    Shift shift = Shift.of(earlier, whole);
+    long earlierStart = shift.start(whole.startMillis(), width);
     if (!cutAtNow || whole.endMillis() <= now.millis()) {
-      Interval before = coarsest(width, earlierStart, shift.applyAsLong(whole.endMillis()));
+      Interval before = coarsest(width, earlierStart, shift.end(whole.endMillis(), width));
       return new Comparison(present, before == null || kept.cover(before) == null ? null : before);
     }
     for (WindowLevel level : FINEST_FIRST) {
       long cut = width.start(level, now.millis());
       Interval part = coarsest(width, whole.startMillis(), cut);
-      Interval before = coarsest(width, earlierStart, shift.applyAsLong(cut));
+      Interval before = coarsest(width, earlierStart, shift.end(cut, width));
       if (part != null
           && before != null
           && kept.cover(part) != null
@@ -128,37 +123,5 @@ record DateRange(
       }
     }
     return new Comparison(present, null);
-  }
-
-  /** Maps a boundary to the earlier period. Days and months are counted in local time. */
-  private LongUnaryOperator shift(Earlier earlier, Interval whole, BucketWidth width) {
-    if (earlier == Earlier.PERIOD && whole.level().compareTo(WindowLevel.DAY) < 0) {
-      return time -> time - (whole.endMillis() - whole.startMillis());
-    }
-    Calendar calendar = width.calendar();
-    boolean ofMonths = whole.level() == WindowLevel.MONTH;
-    if (earlier == Earlier.WEEK && ofMonths && period != null) {
-      throw new IllegalArgumentException(
-          "compare: week (expected: period or year for a quarter or a year)");
-    }
-    LocalDate first = calendar.dateOf(whole.startMillis());
-    LocalDate next = calendar.dateOf(whole.endMillis());
-    Period back =
-        switch (earlier) {
-          case WEEK -> Period.ofDays(WEEK_DAYS);
-          case YEAR -> ofMonths ? Period.ofYears(1) : Period.ofWeeks(YEAR_WEEKS);
-          case PERIOD ->
-              ofMonths
-                  ? Period.between(first, next)
-                  : Period.ofDays(Math.toIntExact(ChronoUnit.DAYS.between(first, next)));
-        };
-    // Uses the offset just before the boundary, because a transition may fall exactly on it.
-    return time ->
-        calendar.firstAt(
-            LocalDateTime.ofInstant(
-                    Instant.ofEpochMilli(calendar.localTime(time - 1) + 1), ZoneOffset.UTC)
-                .minus(back)
-                .toInstant(ZoneOffset.UTC)
-                .toEpochMilli());
   }
 }

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /*
  * Comparisons use local time
@@ -39,10 +40,18 @@ public enum Earlier {
    * @throws IllegalArgumentException if there is no such period
    */
   public Interval of(Interval present) {
+    BucketWidth width = present.width();
+    Shift months = byMonths(present);
+    if (months != null) {
+      return new Interval(
+          present.level(),
+          width,
+          months.start(present.startMillis(), width),
+          months.end(present.endMillis(), width));
+    }
     if (this == PERIOD) {
       return present.before();
     }
-    BucketWidth width = present.width();
     boolean isMonth = present.level() == WindowLevel.MONTH;
     long start = startOf(present, isMonth);
     long end = start;
@@ -61,13 +70,15 @@ public enum Earlier {
    *
    * @param present the series
    * @param before the result of {@link #of} for it
-   * @return for each bucket, the index of its earlier counterpart; -1 if a transition skipped that
+   * @return for each bucket, the index of its earlier counterpart; -1 if a transition skipped that,
+   *     or the earlier month lacks its day
    */
   public int[] places(Interval present, Interval before) {
     int[] places = new int[present.size()];
-    if (this == PERIOD
-        || present.level() == WindowLevel.MONTH
-        || present.width().calendar().isUtc()) {
+    BucketWidth width = present.width();
+    Shift months = byMonths(present);
+    if (months == null
+        && (this == PERIOD || present.level() == WindowLevel.MONTH || width.calendar().isUtc())) {
       Arrays.setAll(places, i -> i);
       return places;
     }
@@ -79,12 +90,24 @@ public enum Earlier {
     }
     long start = present.startMillis();
     for (int i = 0; i < places.length; i++) {
-      long wanted = startOf(present.bucket(start), false);
+      long wanted =
+          months == null ? startOf(present.bucket(start), false) : months.start(start, width);
       start = present.end(start);
-      boolean isSkipped = shiftedEnd(present, start) <= wanted;
+      boolean isSkipped =
+          (months == null ? shiftedEnd(present, start) : months.end(start, width)) <= wanted;
       places[i] = isSkipped ? -1 : byStart.getOrDefault(wanted, -1);
     }
     return places;
+  }
+
+  /** Whole months of shorter buckets are aligned by their days; null for any other series. */
+  private @Nullable Shift byMonths(Interval present) {
+    Interval months =
+        Interval.between(
+            WindowLevel.MONTH, present.width(), present.startMillis(), present.endMillis());
+    return months == null || this == WEEK || present.level() == WindowLevel.MONTH
+        ? null
+        : Shift.of(this, months);
   }
 
   /**

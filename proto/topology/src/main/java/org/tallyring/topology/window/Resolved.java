@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param interval whole buckets
  * @param isSpan whether the query is for a sliding span, not a tumbling window
  * @param isWider whether the interval strictly contains the requested time
+ * @param isExact false for a short span whose rounding to buckets changes its counts noticeably
  * @param state whether the counts can still change
  * @param period the kind of window, if it is longer than the interval's buckets
  */
@@ -15,6 +16,7 @@ public record Resolved(
     Interval interval,
     boolean isSpan,
     boolean isWider,
+    boolean isExact,
     State state,
     @Nullable CalendarPeriod period) {
 
@@ -30,7 +32,7 @@ public record Resolved(
 
   /** Creates a span, or a window that is one bucket. */
   public Resolved(Interval interval, boolean isSpan, boolean isWider, State state) {
-    this(interval, isSpan, isWider, state, null);
+    this(interval, isSpan, isWider, true, state, null);
   }
 
   /** Creates a result that is no wider than requested. */

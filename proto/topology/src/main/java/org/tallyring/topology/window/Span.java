@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * would have 61 minute buckets at 10:30:20 and 60 at 10:30:00, and a steady key's count would
  * fluctuate by 1/60 with the time of the query.
  *
+ * A span of a few buckets would lose most of its time that way: at 10:30:05, one minute would be
+ * five seconds. So a short span also reaches back to T - D, and is not exact unless both T and
+ * T - D are bucket boundaries.
+ *
  * Base buckets expire first, then hours, then days. Coarser buckets serve a span only if both of
  * its boundaries are also theirs. Rounding the boundaries would count time that was not requested:
  * a day in Los Angeles is not a UTC day, unless the namespace has that time zone. The exception is
@@ -43,6 +47,9 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
   private static final WindowLevel[] LEVELS = {
     WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH
   };
+
+  /** A span of fewer buckets is short. */
+  private static final int LONG_SPAN_BUCKETS = 10;
 
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
@@ -85,8 +92,8 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
 
   /**
    * Resolves to the finest buckets that are retained for both this span and the preceding one.
-   * Returns null if there are none, or only a single open bucket, which is too incomplete to
-   * compare with a full one.
+   * Returns null if there are none, or only an open bucket and at most one more, which are too
+   * incomplete to compare with full ones.
    */
   @Nullable Resolved resolveWithBefore(Now now, BucketWidth width, KeptBuckets kept) {
     Interval found =
@@ -96,7 +103,7 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
             interval ->
                 kept.keeps(interval)
                     && kept.keeps(interval.before())
-                    && (interval.endMillis() <= now.millis() || !interval.isWindow()));
+                    && (interval.endMillis() <= now.millis() || interval.size() > 2));
     return found == null ? null : resolved(found, now, width);
   }
 
@@ -151,7 +158,36 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
   }
 
   private Resolved resolved(Interval found, Now now, BucketWidth width) {
-    return new Resolved(found, true, isExceededBy(found, width), now.stateOf(found));
+    boolean isExact =
+        !isShort(found.level(), width)
+            || (found.endMillis() == unroundedEnd(found.endMillis(), now) && isWhole(found, width));
+    boolean isWider = !isExact || isExceededBy(found, width);
+    return new Resolved(found, true, isWider, isExact, now.stateOf(found), null);
+  }
+
+  private boolean isShort(WindowLevel level, BucketWidth width) {
+    long bucketMillis =
+        switch (level) {
+          case MINUTE -> width.millis();
+          case HOUR -> HOUR_MILLIS;
+          case DAY -> DAY_MILLIS;
+          case MONTH, ALL -> 31 * DAY_MILLIS;
+        };
+    return lengthMillis < LONG_SPAN_BUCKETS * bucketMillis;
+  }
+
+  private long unroundedEnd(long endMillis, Now now) {
+    return switch (moment.kind()) {
+      case CURRENT -> now.millis();
+      case SEALED -> endMillis;
+      case TIME, SHOWN -> moment.timeMillis();
+    };
+  }
+
+  /** Returns whether an interval has exactly the length of this span. */
+  private boolean isWhole(Interval interval, BucketWidth width) {
+    return lengthMillis % width.millis() == 0
+        && interval.startMillis() == start(interval.level(), interval.endMillis(), width);
   }
 
   /** Returns whether an interval that contains this span is longer than it. */
@@ -165,7 +201,15 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     for (WindowLevel level : LEVELS) {
       Bounds requested = requested(level, now, width);
       Interval whole = requested.enclosing(level, width);
-      if ((isAround || requested.matches(whole)) && isRetained.test(whole)) {
+      if (!isAround && !requested.matches(whole)) {
+        continue;
+      }
+      long end = unroundedEnd(whole.endMillis(), now);
+      if (isShort(level, width) && end < whole.endMillis()) {
+        long start = Math.min(whole.startMillis(), end - lengthMillis);
+        whole = new Bounds(start, whole.endMillis()).enclosing(level, width);
+      }
+      if (isRetained.test(whole)) {
         return whole;
       }
     }
@@ -261,7 +305,10 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     }
     Interval found =
         new Span(length.toMillis(), end(bounds, now), false).find(now, width, kept::keeps);
-    return found != null && bounds.matches(found);
+    // A short span that ends now starts a bucket earlier.
+    return found != null
+        && found.endMillis() == bounds.endMillis()
+        && found.startMillis() <= bounds.startMillis();
   }
 
   /** A span cannot end at the future end of an open bucket, but it can end now. */

@@ -165,6 +165,19 @@ class CompareTest {
   }
 
   @Test
+  void alignsASeriesOfWholeMonthsByItsDays() {
+    Interval march =
+        new Interval(
+            WindowLevel.DAY, millis("2026-03-01T00:00:00Z"), millis("2026-04-01T00:00:00Z"));
+    Interval february = Earlier.PERIOD.of(march);
+
+    assertThat(text(february)).isEqualTo("DAY 2026-02-01T00:00:00Z 2026-03-01T00:00:00Z");
+    assertThat(Earlier.PERIOD.places(march, february)).startsWith(0, 1).endsWith(27, -1, -1, -1);
+    assertThat(text(Earlier.YEAR.of(march)))
+        .isEqualTo("DAY 2025-03-01T00:00:00Z 2025-04-01T00:00:00Z");
+  }
+
+  @Test
   void omitsAnExpiredEarlierPeriod() {
     Comparison comparison =
         selection("HOUR", "sealed").compare(Earlier.YEAR, NOW, LATENESS, BucketWidth.MINUTE, KEPT);

@@ -53,14 +53,16 @@ final class SpanTest {
                 interval(WindowLevel.DAY, "2026-10-01T00:00:00Z", "2026-10-03T00:00:00Z"),
                 true,
                 true,
-                Resolved.State.FINAL));
+                false,
+                Resolved.State.FINAL,
+                null));
   }
 
   @ParameterizedTest
   @CsvSource({
     // length, end, level, start of the interval
     "P1D,   2026-10-02T00:00:00Z, DAY,  2026-10-01T00:00:00Z",
-    "PT23H59M0.001S, 2026-10-01T23:59:00.001Z, DAY,  2026-10-01T00:00:00Z",
+    "P10DT23H59M0.001S, 2026-10-11T23:59:00.001Z, DAY,  2026-10-01T00:00:00Z",
     "P31D,  2026-11-01T00:00:00Z, DAY, 2026-10-01T00:00:00Z",
     "PT5H,  2026-11-01T05:00:00Z, HOUR, 2026-11-01T00:00:00Z",
   })

@@ -45,7 +45,7 @@ final class TimeSelectionTest {
     // minute cutoff, hour cutoff, day cutoff, level, start of the interval, its end
     "2026-01-12T10:31:00Z, , , MINUTE, 2026-01-12T10:31:00Z, 2026-01-15T10:31:00Z",
     "2026-01-12T10:32:00Z, 2026-01-12T11:00:00Z, , HOUR, 2026-01-12T11:00:00Z, 2026-01-15T11:00:00Z",
-    "2026-01-15T10:00:00Z, 2026-01-12T12:00:00Z, , DAY, 2026-01-13T00:00:00Z, 2026-01-16T00:00:00Z",
+    "2026-01-15T10:00:00Z, 2026-01-12T12:00:00Z, , DAY, 2026-01-12T00:00:00Z, 2026-01-16T00:00:00Z",
   })
   void spanUsesTheFinestLevelRetainedAtItsStart(
       Instant minutes, Instant hours, Instant days, WindowLevel level, Instant start, Instant end) {
@@ -116,9 +116,9 @@ final class TimeSelectionTest {
     "1,       PT1.5S, 2026-01-15T10:30:00.123Z, 2026-01-15T10:29:58.623Z, 2026-01-15T10:30:00.123Z",
     "1,       PT0.001S, 2026-01-15T10:30:00Z, 2026-01-15T10:29:59.999Z, 2026-01-15T10:30:00Z",
     "1,       PT0.0010001S, 2026-01-15T10:30:00Z, 2026-01-15T10:29:59.998Z, 2026-01-15T10:30:00Z",
-    "10000,   PT30S, 2026-01-15T10:30:15Z, 2026-01-15T10:29:50Z, 2026-01-15T10:30:20Z",
+    "10000,   PT30S, 2026-01-15T10:30:15Z, 2026-01-15T10:29:40Z, 2026-01-15T10:30:20Z",
     "10000,   PT10S, 2026-01-15T10:30:00Z, 2026-01-15T10:29:50Z, 2026-01-15T10:30:00Z",
-    "900000,  PT1H, 2026-01-15T10:16:00Z, 2026-01-15T09:30:00Z, 2026-01-15T10:30:00Z",
+    "900000,  PT1H, 2026-01-15T10:16:00Z, 2026-01-15T09:15:00Z, 2026-01-15T10:30:00Z",
     "3600000, PT61M, 2026-01-15T10:16:00Z, 2026-01-15T09:00:00Z, 2026-01-15T11:00:00Z",
   })
   void spanIsAlignedToACustomBaseResolution(
@@ -146,7 +146,7 @@ final class TimeSelectionTest {
                 .resolve(NOW, LATENESS, new BucketWidth(30_000), KeptBuckets.EVERYTHING)
                 .interval()
                 .size())
-        .isEqualTo(1);
+        .isEqualTo(2);
   }
 
   @Test
