@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +56,38 @@ final class LeaderboardPageIT {
     tab.advanceRefreshClock(1_000);
 
     assertThat(tab.find("#ranking-rows bdi")).hasText(new String[] {"bob", "ada"});
+  }
+
+  @Test
+  void theTileAndTheChartOfAStockHaveTheSameMonths() {
+    site.define(
+        "{\"name\": \"ui-stock\", \"metrics\": [\"sold\", {\"name\": \"stock\", \"minimum\": 0}]}");
+    site.record(
+        "ui-stock",
+        Map.of("09-15", 5, "10-01", 100, "10-31", 30, "11-01", 7).entrySet().stream()
+            .map(day ->
+                Map.<String, Object>of(
+                    "metric",
+                    "stock",
+                    "key",
+                    "lamp",
+                    "delta",
+                    day.getValue(),
+                    "time",
+                    "2024-" + day.getKey() + "T12:00:00Z"))
+            .toList());
+
+    tab.open(site.url("/?namespace=ui-stock&metric=stock&window=month&at=2024-11-01"));
+
+    assertThat(tab.find("[data-metric=stock] strong")).hasText("7");
+    assertThat(tab.find("[data-metric=stock] .earlier")).hasText("130");
+    assertThat(tab.find("#legend")).containsText("Oct 1, 2024 – Oct 31, 2024");
+    tab.assertRows(
+        "#points tr",
+        "td:nth-of-type(2)",
+        IntStream.rangeClosed(1, 30)
+            .mapToObj(day -> day == 1 ? "100" : day == 30 ? "30" : "0")
+            .toList());
   }
 
   @ParameterizedTest
