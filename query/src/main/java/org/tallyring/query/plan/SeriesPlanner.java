@@ -72,11 +72,16 @@ final class SeriesPlanner {
     }
     // Months have no usual counts.
     boolean hasExpected = RequestChecks.hasExpected(request);
-    return Stream.of(Window.WINDOW_HOUR, Window.WINDOW_DAY, Window.WINDOW_MONTH)
-        .filter(step -> !hasExpected || step != Window.WINDOW_MONTH)
-        .map(step -> new SeriesPlanner(plan, time, step))
-        .filter(SeriesPlanner::coversWholeTime)
+    List<SeriesPlanner> covering =
+        Stream.of(Window.WINDOW_HOUR, Window.WINDOW_DAY, Window.WINDOW_MONTH)
+            .filter(step -> !hasExpected || step != Window.WINDOW_MONTH)
+            .map(step -> new SeriesPlanner(plan, time, step))
+            .filter(SeriesPlanner::coversWholeTime)
+            .toList();
+    return covering.stream()
+        .filter(SeriesPlanner::coversComparedTime)
         .findFirst()
+        .or(() -> covering.stream().findFirst())
         .orElseGet(() ->
             new SeriesPlanner(plan, time, hasExpected ? Window.WINDOW_DAY : Window.WINDOW_HOUR));
   }
@@ -113,6 +118,18 @@ final class SeriesPlanner {
             .skip(SeriesPeriod.MAX_POINTS / levels)
             .findAny()
             .isEmpty();
+  }
+
+  /** Only a whole step is sure to have a counterpart, so a longer step than the time is no help. */
+  private boolean coversComparedTime() {
+    CompareWith compare = request.getCompare();
+    if (compare == CompareWith.COMPARE_WITH_UNSPECIFIED
+        || (compare == CompareWith.COMPARE_WITH_WEEK && level == WindowLevel.MONTH)) {
+      return false;
+    }
+    Bounds requested = requested();
+    return step(requested.endMillis()).startMillis() > step(requested.startMillis() - 1).endMillis()
+        && !hasExpired(shift(requested).start(requested.startMillis(), time.width()));
   }
 
   TimedScan plan() {

@@ -78,6 +78,20 @@ final class PeriodsTest {
     assertThat(label.getStartTime().getSeconds()).isEqualTo(start.getEpochSecond());
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "window=month&at=current&compare=period,    WINDOW_DAY",
+    "last=30d&compare=period,                   WINDOW_DAY",
+    "window=year&at=current&compare=year,       WINDOW_MONTH",
+    "window=week&compare=period,                WINDOW_HOUR",
+    "last=6h&compare=year,                      WINDOW_HOUR",
+    "window=week&at=2023-06-01&compare=year,    WINDOW_DAY",
+    "start=2023-02-08&compare=week,             WINDOW_DAY"
+  })
+  void anAutomaticStepIsRetainedForTheComparedTimeIfPossible(String query, Window step) {
+    assertThat(plan("step=auto&" + query, DEFAULT_RETENTION).label().getWindow()).isEqualTo(step);
+  }
+
   @Test
   void anAutomaticStepStaysWithinTheLimitOfPoints() {
     assertThat(plan("step=auto&start=2022-01-01", KeptBuckets.EVERYTHING).label().getWindow())

@@ -49,6 +49,14 @@ record Comparison(QuerySpec query, Interval present) {
         .filter(query::isRetained);
   }
 
+  /** Whether a series has a whole step, and its steps are retained from the earlier start on. */
+  boolean retainsEarlierSteps() {
+    Unit unit = query.step().orElseThrow();
+    return !(unit.isMonths() && query.option("compare").equals("week"))
+        && parts().values().stream().anyMatch(part -> part.isWhole(unit))
+        && query.shop().retains(unit, unit.floor(boundary(present.start(), Duration.ZERO)));
+  }
+
   /** The steps of a series by their starts. The first and the last are clipped. */
   Map<ZonedDateTime, Interval> parts() {
     Map<ZonedDateTime, Interval> parts = new LinkedHashMap<>();

@@ -90,14 +90,22 @@ record QuerySpec(
     return new QuerySpec(shop, command, metric, key, time, where, others);
   }
 
-  /** The shortest step that is retained from the start, and has at most 10,000 points. */
+  /**
+   * The shortest step that is retained from the start, and has at most 10,000 points. One that is
+   * retained for the compared time too is preferred.
+   */
   Unit automaticStep() {
     Interval whole = time.interval();
-    return Stream.of(Unit.HOUR, Unit.DAY)
-        .filter(unit -> shop.retains(unit, unit.floor(whole.start())))
-        .filter(unit -> whole.steps(unit).size() <= 10_000)
+    List<Unit> retained =
+        Stream.of(Unit.HOUR, Unit.DAY, Unit.MONTH)
+            .filter(unit -> shop.retains(unit, unit.floor(whole.start())))
+            .filter(unit -> whole.steps(unit).size() <= 10_000)
+            .toList();
+    return retained.stream()
+        .filter(
+            unit -> has("compare") && Comparison.of(withStep(unit.text())).retainsEarlierSteps())
         .findFirst()
-        .orElse(Unit.MONTH);
+        .orElse(retained.getFirst());
   }
 
   /** A compared count comes with its rank. */
