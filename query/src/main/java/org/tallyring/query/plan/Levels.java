@@ -40,9 +40,18 @@ public final class Levels {
   /** Binds a scan and that of its compared time. */
   static TimedScan bind(TimedScan timed, QueryPlan plan, Timeline time) {
     TimedScan earlier = timed.earlier();
+    // A scan that reads beyond its own period is a time in progress that a comparison has cut back.
+    long currentFrom =
+        timed.endMillis() > time.nowMillis()
+            ? Math.min(end(timed.scan().getPeriod(), time), time.nowMillis())
+            : time.nowMillis();
     return timed
-        .withScan(bind(timed.scan(), plan, time), timed.endMillis())
-        .comparedWith(earlier == null ? null : bind(earlier, plan, time));
+        .withScan(bind(timed.scan(), plan, time, currentFrom), timed.endMillis())
+        .comparedWith(
+            earlier == null
+                ? null
+                : earlier.withScan(
+                    bind(earlier.scan(), plan, time, currentFrom), earlier.endMillis()));
   }
 
   /**
@@ -51,6 +60,11 @@ public final class Levels {
    * @throws io.grpc.StatusRuntimeException WINDOW_NOT_RETAINED or QUERY_LIMIT
    */
   public static ScanPlan bind(ScanPlan scan, QueryPlan plan, Timeline time) {
+    return bind(scan, plan, time, time.nowMillis());
+  }
+
+  /** A period that ends at {@code currentFrom} or later has the all-time level. */
+  private static ScanPlan bind(ScanPlan scan, QueryPlan plan, Timeline time, long currentFrom) {
     long levels = count(scan);
     if (levels == 0) {
       return scan;
@@ -69,23 +83,28 @@ public final class Levels {
         MetricDefinition metric =
             Namespaces.metric(plan.namespace(), column.getMetric()).orElseThrow();
         Period own = column.hasBaseline() ? column.getBaseline() : scan.getPeriod();
-        column.setBaseline(untilEndOf(own, metric, time));
-        steps.forEach(step -> column.addSliceBaselines(untilEndOf(step, metric, time)));
+        column.setBaseline(untilEndOf(own, metric, time, currentFrom));
+        steps.forEach(
+            step -> column.addSliceBaselines(untilEndOf(step, metric, time, currentFrom)));
       }
     }
     return bound.build();
   }
 
-  private static Period untilEndOf(Period period, MetricDefinition metric, Timeline time) {
+  private static long end(Period period, Timeline time) {
+    return period.getAddedList().stream()
+        .mapToLong(part -> Intervals.fromProto(part, time.calendar()).endMillis())
+        .max()
+        .orElseThrow();
+  }
+
+  private static Period untilEndOf(
+      Period period, MetricDefinition metric, Timeline time, long currentFrom) {
     if (period.getAddedCount() == 0) {
       return period;
     }
-    long end =
-        period.getAddedList().stream()
-            .mapToLong(part -> Intervals.fromProto(part, time.calendar()).endMillis())
-            .max()
-            .orElseThrow();
-    if (end >= time.nowMillis()) {
+    long end = end(period, time);
+    if (end >= currentFrom) {
       return time.period(Interval.window(WindowLevel.ALL, 0));
     }
     BucketWidth width = time.width();

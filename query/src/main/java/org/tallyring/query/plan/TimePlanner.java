@@ -75,6 +75,15 @@ public final class TimePlanner {
         cycle != null && allTime
             ? time.span(retainedExtent(cycle.level(), time))
             : comparison.present();
+    // A comparison cuts back a time in progress, but its levels stay current and keep changing.
+    long end = present.interval().endMillis();
+    if (request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED
+        && Levels.count(plan.scan()) > 0
+        && end <= time.nowMillis()
+        && time.resolve(request.getWindow()).interval().endMillis() >= time.nowMillis()) {
+      end = Long.MAX_VALUE;
+      present = new Resolved(present.interval(), true, present.isWider(), Resolved.State.CHANGING);
+    }
     TimedScan scan = scan(plan, present, time);
     if (scan == null) {
       throw QueryErrors.expired(
@@ -85,7 +94,7 @@ public final class TimePlanner {
     long start = present.interval().startMillis();
     TimedScan bound =
         ComparedConditions.bind(
-            scan,
+            scan.withScan(scan.scan(), end),
             comparison.before() == null
                 ? null
                 : scan(plan, comparison.earlier(time.nowMillis(), time.latenessMillis()), time));
