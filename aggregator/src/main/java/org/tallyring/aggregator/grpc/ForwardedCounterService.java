@@ -75,7 +75,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
   @Override
   public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
     try {
-      QueryTimes.check("start_time", request.hasStartTime(), request.getStartTime());
+      QueryTimes.checkStart("start_time", request.hasStartTime(), request.getStartTime());
       QueryTimes.check("end_time", request.hasEndTime(), request.getEndTime());
     } catch (StatusRuntimeException invalid) {
       observer.onError(invalid);

@@ -11,6 +11,8 @@ import org.tallyring.topology.window.WindowLevel;
  * Tells the times of a query from timestamps that were never set. grpc-js sends a {@code Date} as
  * an empty timestamp, and Go sends its zero time as the start of the year 1. A caller that means
  * one of those instants adds a nanosecond, which queries round off.
+ *
+ * <p>An empty start is valid, because clients of 0.10.0 send it to mean "from the beginning".
  */
 public final class QueryTimes {
 
@@ -31,7 +33,7 @@ public final class QueryTimes {
   /** Rejects a selector with an unset time, with BAD_WINDOW. */
   public static void check(WindowSelector window) {
     check("window.time", window.hasTime(), window.getTime());
-    check("window.start_time", window.hasStartTime(), window.getStartTime());
+    checkStart("window.start_time", window.hasStartTime(), window.getStartTime());
     check("window.end_time", window.hasEndTime(), window.getEndTime());
   }
 
@@ -44,6 +46,11 @@ public final class QueryTimes {
           Instant.ofEpochSecond(time.getSeconds()) + " is the value of an unset time",
           "a Timestamp with its seconds set, and not a JavaScript Date; for this very time, set nanos to 1");
     }
+  }
+
+  /** As {@link #check(String, boolean, Timestamp)}, but accepts an empty timestamp. */
+  public static void checkStart(String field, boolean present, Timestamp time) {
+    check(field, present && time.getSeconds() != 0, time);
   }
 
   private static boolean isUnset(Timestamp time) {

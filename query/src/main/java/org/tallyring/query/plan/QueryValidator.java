@@ -2,6 +2,7 @@ package org.tallyring.query.plan;
 
 import com.google.common.collect.ImmutableSortedSet;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -118,6 +119,11 @@ public final class QueryValidator {
     List<String> unfiltered = checkLabels();
     StrategyChecks.check(request, scan, metrics, dimensions.size());
     noteIgnoredOptions();
+    if (request.getWindow().hasStartTime()
+        && request.getWindow().getStartTime().equals(Timestamp.getDefaultInstance())) {
+      note(
+          "the start is 1970-01-01, which is also the value of an unset time, such as a JavaScript Date in grpc-js");
+    }
     return new QueryPlan(
         request,
         namespace,

@@ -3,6 +3,7 @@ package org.tallyring.query.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Timestamp;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,6 +81,22 @@ final class QueryValidatorTest {
           """)
   void acceptsAQueryAndNotesOptionsWithoutEffect(String query, String note) {
     assertThat(String.join("\n", Fixtures.plan(query).notes())).isEqualTo(note);
+  }
+
+  @Test
+  void anEmptyTimestampIsValidOnlyAsAStartAndHasANote() {
+    QueryRequest.Builder request = QueryRequest.newBuilder().setMetric("views");
+
+    request.getWindowBuilder().setStartTime(Timestamp.getDefaultInstance());
+    assertThat(QueryValidator.validate(request.build(), Fixtures.NAMESPACE).notes())
+        .singleElement()
+        .asString()
+        .contains("1970-01-01");
+    assertThat(Fixtures.plan("start=0").notes()).isEmpty();
+
+    request.getWindowBuilder().clear().setEndTime(Timestamp.getDefaultInstance());
+    assertThatThrownBy(() -> QueryValidator.validate(request.build(), Fixtures.NAMESPACE))
+        .hasMessageContaining("unset time");
   }
 
   @Test

@@ -141,7 +141,7 @@ final class EventTimesIT {
     for (WindowSelector.Builder window :
         List.of(
             WindowSelector.newBuilder().setWindow(Window.WINDOW_MONTH).setTime(unset),
-            WindowSelector.newBuilder().setStartTime(unset))) {
+            WindowSelector.newBuilder().setEndTime(unset))) {
       GetTopKRequest top =
           GetTopKRequest.newBuilder()
               .setNamespace(shop.name())
@@ -166,10 +166,36 @@ final class EventTimesIT {
             .setMetric("sold")
             .setKey(KEY)
             .setStep(Window.WINDOW_MONTH)
-            .setStartTime(unset)
+            .setEndTime(unset)
             .build();
     assertRejected(
         ErrorReason.ERROR_REASON_BAD_WINDOW, () -> cluster.api().counters().getSeries(series));
+  }
+
+  @Test
+  void anEmptyStartMeansTheBeginning() {
+    Tenant shop = new Tenant(cluster).create("'metrics':['sold']");
+    Timestamp epoch = Timestamp.getDefaultInstance();
+    GetTopKRequest top =
+        GetTopKRequest.newBuilder()
+            .setNamespace(shop.name())
+            .setMetric("sold")
+            .setWindow(WindowSelector.newBuilder().setStartTime(epoch))
+            .build();
+    GetSeriesRequest series =
+        GetSeriesRequest.newBuilder()
+            .setNamespace(shop.name())
+            .setMetric("sold")
+            .setKey(KEY)
+            .setStep(Window.WINDOW_MONTH)
+            .setStartTime(epoch)
+            .setEndTime(Timestamp.newBuilder().setSeconds(86_400))
+            .build();
+
+    assertThat(cluster.api().rankings().getTopK(top).getNotesList())
+        .anyMatch(note -> note.contains("1970-01-01"));
+    assertThat(cluster.api().counters().getSeries(series).getLabel().getWindow())
+        .isEqualTo(Window.WINDOW_MONTH);
   }
 
   @Test
