@@ -44,8 +44,13 @@ public final class EpochUnits {
 
   /** Returns whether a number is a valid time, but more likely unset or in seconds. */
   public static boolean isDoubtful(long millis) {
+    return isUnset(millis) || looksLikeSeconds(millis);
+  }
+
+  /** Returns whether a number is what some language or database gives for an unset time. */
+  public static boolean isUnset(long millis) {
     // The first test spares current times the lookup.
-    return (millis <= 0 && UNSET.contains(millis)) || looksLikeSeconds(millis);
+    return millis <= 0 && UNSET.contains(millis);
   }
 
   /** Returns whether a number that should be milliseconds looks like seconds. */

@@ -176,6 +176,25 @@ class ForeignEventsTest {
         .hasMessageContaining("the value of an unset time");
   }
 
+  @ParameterizedTest
+  @CsvSource({"epoch_ms, 0", "epoch_ms, 0.0", "epoch_s, -1", "epoch_s, -2208988800", "excel, 0"})
+  void rejectsANumberThatStandsForAnUnsetTime(String format, String number) {
+    String event = "{\"key\":\"a\",\"at\":" + number + "}";
+
+    assertThatThrownBy(() -> increments(sent("?metric=m&time=at&time_format=" + format, event)))
+        .hasMessageContaining("the value of an unset time");
+  }
+
+  @Test
+  void theStartOf1970CountsAsADateAndInAChangeEvent() {
+    String event = "{\"key\":\"a\",\"at\":\"1970-01-01T00:00:00Z\"}";
+    String change = "{\"op\":\"c\",\"source\":{\"lsn\":1},\"after\":{\"key\":\"a\",\"at\":0}}";
+
+    assertThat(increments(sent("?metric=m&time=at", event))).hasSize(1);
+    assertThat(increments(sent("?metric=m&time=at&time_format=epoch_ms&changes=debezium", change)))
+        .hasSize(1);
+  }
+
   @Test
   void countsOnlyTheSnapshotThatIsNamed() {
     String query = "?metric=m&changes=debezium";

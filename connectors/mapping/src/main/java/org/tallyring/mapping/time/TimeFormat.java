@@ -1,5 +1,6 @@
 package org.tallyring.mapping.time;
 
+import com.google.common.primitives.Doubles;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -14,10 +15,12 @@ import java.time.temporal.TemporalAccessor;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.MappingException;
+import org.tallyring.proto.time.EpochUnits;
 
 /**
  * Parses the times of a file. Not thread-safe.
@@ -61,6 +64,7 @@ public final class TimeFormat {
 
   private final String rule;
   private final Parser parser;
+  private boolean rejectsUnset;
 
   /**
    * Caches the last time. Adjacent rows often share it, and a pattern takes about 1 µs to parse.
@@ -146,7 +150,8 @@ public final class TimeFormat {
   }
 
   /**
-   * The format of messages, which are not inspected first.
+   * The format of messages, which are not inspected first. It rejects the numbers of unset times,
+   * except in change events.
    *
    * @param given the {@code --time-format} value; null for any
    * @param local the {@code --time-zone} value. If it is null, a time without an offset is in UTC,
@@ -159,9 +164,13 @@ public final class TimeFormat {
       @Nullable ZoneId local,
       @Nullable String namespaceZone,
       boolean isTyped) {
-    return local == null && namespaceZone != null
-        ? withOffsets(given, isTyped, namespaceZone)
-        : inZone(given, local == null ? ZoneOffset.UTC : local, isTyped);
+    TimeFormat format =
+        local == null && namespaceZone != null
+            ? withOffsets(given, isTyped, namespaceZone)
+            : inZone(given, local == null ? ZoneOffset.UTC : local, isTyped);
+    // A change event must be able to subtract a row that was counted with such a time.
+    format.rejectsUnset = !isTyped;
+    return format;
   }
 
   private static TimeFormat inZone(@Nullable String given, ZoneId local, boolean isTyped) {
@@ -253,9 +262,19 @@ public final class TimeFormat {
       String hint = likely == null ? "" : "; it looks like " + likely;
       throw new DateTimeException("time: " + time + " (expected: " + rule + hint + ")", e);
     }
+    if (rejectsUnset && isUnsetNumber(time, millis)) {
+      throw new DateTimeException(
+          "time: " + time + " is the value of an unset time (expected: the time of the event)");
+    }
     lastText = text;
     lastMillis = millis;
     return millis;
+  }
+
+  /** 0 and -1 are unset in any unit. A date that is written out is meant. */
+  private static boolean isUnsetNumber(String time, long millis) {
+    Double number = millis < TimeUnit.DAYS.toMillis(1) ? Doubles.tryParse(time) : null;
+    return number != null && (number == 0 || number == -1 || EpochUnits.isUnset(millis));
   }
 
   private static @Nullable String likelyFormat(String text) {
