@@ -59,9 +59,14 @@ final class ColumnReader {
   private Gap unknown = Gap.NONE;
   private Gap undecided = Gap.NONE;
 
-  /** Increments that are in no group: their count, or for values whether there are any. */
-  private record Gap(long count, boolean hasValues) {
-    static final Gap NONE = new Gap(0, false);
+  /** Increments that are in no group: their count, and a bound on what any result lacks of it. */
+  private record Gap(long count, long bound) {
+    static final Gap NONE = new Gap(0, 0);
+    static final Gap OF_VALUES = new Gap(0, Long.MAX_VALUE);
+
+    static Gap of(long count) {
+      return new Gap(count, ColumnReader.bound(count));
+    }
   }
 
   /** The group of each combination, and the values from {@link #FIRST_VALUE} on. */
@@ -141,11 +146,21 @@ final class ColumnReader {
     GroupColumn[] groups = new GroupColumn[FIRST_VALUE + route.values().size()];
     Arrays.setAll(groups, group -> emptyColumn(mode));
     boolean ofPeriod = groupTime.equals(scan.period());
+    // The unknown counts of different keys must not cancel, so they are read by key.
+    boolean gapsByKey =
+        ofPeriod
+            && cells != null
+            && cells.kind() == MetricCells.Kind.ADDITIVE
+            && (route.groups().contains(UNKNOWN) || route.groups().contains(UNDECIDED));
+    if (gapsByKey) {
+      groups[UNKNOWN] = emptyColumn(GroupColumn.Mode.DENSE);
+      groups[UNDECIDED] = emptyColumn(GroupColumn.Mode.DENSE);
+    }
     boolean measures = ofPeriod && unlabelled == null;
     GroupColumn labelled =
         measures ? emptyColumn(hasValues() ? GroupColumn.Mode.DENSE : GroupColumn.Mode.SUM) : null;
     MetricCells.Grain grain =
-        mode == GroupColumn.Mode.SUM && matching == null
+        mode == GroupColumn.Mode.SUM && matching == null && !gapsByKey
             ? MetricCells.Grain.LABELS
             : MetricCells.Grain.KEYS_AND_LABELS;
     visit(time, grain, null, new Router(groups, route.groups().toArray(), labelled));
@@ -153,8 +168,8 @@ final class ColumnReader {
       GroupColumn all = unlabelled(time, labelled.mode());
       unlabelled =
           hasValues()
-              ? new Gap(0, differ(all.byKey(), labelled.byKey()))
-              : new Gap(countOf(all) - countOf(labelled), false);
+              ? differ(all.byKey(), labelled.byKey()) ? Gap.OF_VALUES : Gap.NONE
+              : Gap.of(countOf(all) - countOf(labelled));
     }
     if (ofPeriod) {
       // A grouping is read after the root, and its gaps include those of the root.
@@ -178,7 +193,25 @@ final class ColumnReader {
   }
 
   private Gap gap(GroupColumn group) {
-    return hasValues() ? new Gap(0, !group.isEmpty()) : new Gap(countOf(group), false);
+    if (group.isEmpty()) {
+      return Gap.NONE;
+    }
+    if (hasValues()) {
+      return Gap.OF_VALUES;
+    }
+    int[] slots = group.mode() == GroupColumn.Mode.DENSE ? group.usedSlots() : null;
+    if (slots == null) {
+      return Gap.of(countOf(group));
+    }
+    long[] counts = Arrays.stream(slots).mapToLong(group.byKey()).toArray();
+    return new Gap(countOf(group), Math.max(boundOfSign(counts, 1), boundOfSign(counts, -1)));
+  }
+
+  private static long boundOfSign(long[] counts, int sign) {
+    return Arrays.stream(counts)
+        .filter(count -> Long.signum(count) == sign)
+        .map(ColumnReader::bound)
+        .reduce(0, LongMath::saturatedAdd);
   }
 
   /** The sum modulo 2^64, so that the difference of two is correct even if they overflow. */
@@ -264,7 +297,7 @@ final class ColumnReader {
     return unlabelled == null
         ? 0
         : Stream.of(unlabelled, unknown, undecided)
-            .mapToLong(gap -> gap.hasValues ? Long.MAX_VALUE : bound(gap.count))
+            .mapToLong(Gap::bound)
             .reduce(0, LongMath::saturatedAdd);
   }
 

@@ -167,6 +167,22 @@ final class LabelLimitsModelTest {
     assertThat(total(ALL, "seller", "s1050").getLacksMatches()).isTrue();
   }
 
+  @Test
+  void unknownValuesThatCancelAreStillMissing() {
+    format = 11;
+    sellOnceEach(NOON, 10_998);
+    apply(
+        List.of(
+            sell(NOON, "berlin", "c", 50),
+            new Row("sales", "desk", NOON, -50, Map.of("seller", "paris", "category", "c"), 0)));
+
+    for (int flushes = 0; flushes < 2; flushes++) {
+      assertThat(total(ALL, "seller", "berlin").getLacksMatches()).isTrue();
+      assertThat(total(ALL, "seller", "s7").getUnknownBound()).isEqualTo(50);
+      owner.flush();
+    }
+  }
+
   private static Interval day(long time) {
     return Interval.window(WindowLevel.DAY, WindowLevel.DAY.start(time));
   }
