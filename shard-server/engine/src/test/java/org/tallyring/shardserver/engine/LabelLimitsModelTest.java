@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -15,14 +16,18 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Rows.Row;
 import org.tallyring.shardserver.engine.Scans.Breakdown;
 import org.tallyring.shardserver.engine.layer.LabelOverflow;
+import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.testkit.Seed;
+import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -47,6 +52,7 @@ final class LabelLimitsModelTest {
       boolean hasCategory) {}
 
   private final FlushingEngine owner = new FlushingEngine(Seed.get());
+  private final JournalEntry defined;
   private final List<Sale> sales = new ArrayList<>();
 
   /** The position of each seller among those that were ever kept, from 1. */
@@ -58,7 +64,8 @@ final class LabelLimitsModelTest {
   LabelLimitsModelTest() {
     MetricDefinition.Builder metric =
         MetricDefinition.newBuilder().setName("sales").addLabels("seller").addLabels("category");
-    owner.apply(Rows.defined(NamespaceDefinition.newBuilder().setRevision(1).addMetrics(metric)));
+    defined = Rows.defined(NamespaceDefinition.newBuilder().setRevision(1).addMetrics(metric));
+    owner.apply(defined);
   }
 
   private Row sell(long time, String seller, String category, long delta) {
@@ -181,6 +188,37 @@ final class LabelLimitsModelTest {
       assertThat(total(ALL, "seller", "s7").getUnknownBound()).isEqualTo(50);
       owner.flush();
     }
+  }
+
+  @Test
+  void aMergedRangeExemptsNoValueThatASourceStoredAsUnknown() {
+    format = 11;
+    FlushingEngine other = new FlushingEngine(1);
+    other.apply(defined);
+    Row desk = new Row("sales", "desk", NOON, 3, Map.of("seller", "berlin", "category", "c"), 0);
+    other.apply(Rows.entry(NOON, List.of(desk)).toBuilder().setStorageFormat(format).build());
+    sellOnceEach(NOON, 11_000);
+    apply(List.of(sell(NOON, "berlin", "c", 5_000)));
+
+    List<SnapshotPiece> pieces = new ArrayList<>();
+    NamespaceSplit split =
+        new NamespaceSplit(Rows.NAMESPACE, new RangeTable(1), (range, piece) -> pieces.add(piece));
+    for (FlushingEngine source : List.of(other, owner)) {
+      split.begin(source == other ? 0 : 1, 2);
+      Objects.requireNonNull(source.engine.snapshots().captureNamespace(Rows.UID, 1 << 20))
+          .write(split::add);
+    }
+    owner.engine = new RangeEngine(FlushingEngine.RANGE);
+    for (int i = 0; i < pieces.size(); i++) {
+      JournalEntry restored = HistoryTest.restored(defined, i + 1, pieces.get(i));
+      owner.engine.apply(restored.toBuilder().setStorageFormat(format).build());
+    }
+    owner.engine.apply(defined);
+
+    assertThat(total(ALL, "seller", "berlin").getLacksMatches()).isTrue();
+    owner.engine = RangeEngine.restore(FlushingEngine.RANGE, owner.engine.snapshots().write(4096));
+    assertThat(total(ALL, "seller", "berlin").getLacksMatches()).isTrue();
+    assertThat(total(ALL, "category", "c").getLacksMatches()).isFalse();
   }
 
   private static Interval day(long time) {

@@ -8,6 +8,7 @@ import com.google.common.primitives.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
@@ -52,6 +53,10 @@ public final class LabelSets {
   private KeyTable combinations = new KeyTable("");
 
   private final List<LabelValues> labels;
+
+  /** The labels that have unknown values from a range that exempted other values. */
+  private final BitSet mergedUnknown = new BitSet();
+
   private LabelSetStore store = new LabelSetStore();
   private LabelSetIndex index = new LabelSetIndex(store);
   private int size;
@@ -271,11 +276,23 @@ public final class LabelSets {
 
   /** Whether a value is exempt from the limits, so that no unknown value can stand for it. */
   public boolean isExempt(int label, String value) {
-    LabelValues known = labels.get(label);
-    // An earlier unknown value was restored from a range that exempted other values.
     return LabelRules.isNone(value)
-        || (known.numberOrNext(value) < LabelValues.EXEMPT_VALUES
-            && known.numberOrNext(LabelRules.UNKNOWN) >= LabelValues.EXEMPT_VALUES);
+        || (labels.get(label).numberOrNext(value) < LabelValues.EXEMPT_VALUES
+            && !mergedUnknown.get(label));
+  }
+
+  /** Records that the unknown values so far came from other ranges, and can stand for any value. */
+  public void markUnknownAsMerged() {
+    IntStream.range(0, labels.size()).filter(this::hasUnknown).forEach(mergedUnknown::set);
+  }
+
+  public List<Integer> labelsWithMergedUnknown() {
+    return mergedUnknown.stream().boxed().toList();
+  }
+
+  public void restoreMergedUnknown(int label) {
+    require(label >= 0 && label < labels.size(), "the snapshot has values of an unknown label");
+    mergedUnknown.set(label);
   }
 
   /**

@@ -21,7 +21,6 @@ import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
-import org.tallyring.shardserver.engine.label.DailyLabelLimits;
 import org.tallyring.shardserver.engine.label.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -205,10 +204,13 @@ final class LabelPieces {
 
   /** Freezes a metric's combination numbering and daily limits, and returns their writer. */
   static Consumer<Consumer<SnapshotPiece>> dictionary(
-      int metricIndex, LabelSets.Frozen sets, DailyLabelLimits limits, int maxContentBytes) {
+      int metricIndex, LabelSets.Frozen sets, LabelledCounts labelled, int maxContentBytes) {
+    List<Integer> mergedUnknown = labelled.sets().labelsWithMergedUnknown();
     List<Supplier<List<DayValues>>> days = new ArrayList<>();
-    limits.forEach((start, label, values) ->
-        days.add(() -> dayValues(start, label, values, maxContentBytes / VALUE_BYTES)));
+    labelled
+        .limits()
+        .forEach((start, label, values) ->
+            days.add(() -> dayValues(start, label, values, maxContentBytes / VALUE_BYTES)));
     return pieces -> {
       SnapshotLabelDictionary.Builder piece =
           SnapshotLabelDictionary.newBuilder().setMetricIndex(metricIndex);
@@ -233,6 +235,7 @@ final class LabelPieces {
           piece.addDays(values);
         }
       }
+      piece.addAllLabelsWithMergedUnknown(mergedUnknown);
       pieces.accept(SnapshotPiece.newBuilder().setLabelDictionary(piece).build());
     };
   }
@@ -254,6 +257,7 @@ final class LabelPieces {
     piece
         .getCombinationsList()
         .forEach(values -> labelled.sets().restoreCombination(values.toByteArray()));
+    piece.getLabelsWithMergedUnknownList().forEach(labelled.sets()::restoreMergedUnknown);
     for (DayValues day : piece.getDaysList()) {
       labelled.limits().restore(day.getStartMillis(), day.getLabel(), day.getValuesList());
     }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
+import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
@@ -91,10 +92,11 @@ public final class NamespaceMerge {
           absoluteSum =
               AbsoluteSum.add(
                   absoluteSum, LabelPieces.readBucket(namespace, piece.getLabelledBucket()));
-      case LABELLED_CELLS ->
-          absoluteSum =
-              AbsoluteSum.add(
-                  absoluteSum, LabelPieces.readCells(namespace, piece.getLabelledCells()));
+      case LABELLED_CELLS -> {
+        SnapshotLabelledCells cells = piece.getLabelledCells();
+        absoluteSum = AbsoluteSum.add(absoluteSum, LabelPieces.readCells(namespace, cells));
+        LabelPieces.labelled(namespace, cells.getMetricIndex()).sets().markUnknownAsMerged();
+      }
       default ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());

@@ -335,7 +335,7 @@ public final class SnapshotWriter {
       @Nullable NamespaceFlush flush) {
     LabelSets.Frozen sets = labelled.sets().frozen();
     if ((withHistory || labelled.counts().cellStrategy() != null) && wholeRange) {
-      parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
+      parts.later(LabelPieces.dictionary(metricIndex, sets, labelled, maxContentBytes));
     }
     boolean bySet =
         labelled.counts().cellStrategy() == null
