@@ -178,7 +178,7 @@ public final class ExportCommand extends ConsoleCommand {
   @Option(
       names = "--replace",
       description =
-          "Overwrite the export of another namespace with the same name, such as a deleted one. Its counts are lost.")
+          "Overwrite the export of another namespace or metric with the same name, such as a deleted one. Its counts are lost.")
   private boolean replace;
 
   @Option(

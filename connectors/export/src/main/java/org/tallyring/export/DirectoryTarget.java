@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.storage.StoreException;
-import org.tallyring.topology.window.Calendar;
 
 /**
  * Exports one file per non-empty window, for example {@code clicks/hour/2026-11-24T05.csv}. Each
@@ -46,16 +46,17 @@ public final class DirectoryTarget implements ExportTarget {
    */
   public static Opener at(
       Supplier<ObjectStore> directory, FileFormat format, String namespace, String rows) {
-    return (namespaceUid, calendar) ->
-        open(directory.get(), format, new Subject(namespace, namespaceUid, rows), calendar);
+    return definition ->
+        open(
+            directory.get(), format, new Subject(namespace, definition.getUid(), rows), definition);
   }
 
   private static DirectoryTarget open(
-      ObjectStore store, FileFormat format, Subject subject, Calendar calendar) {
+      ObjectStore store, FileFormat format, Subject subject, NamespaceDefinition definition) {
     try {
       try {
         store.lock();
-        Manifest manifest = Manifest.read(store, manifestIn(store, format), subject, calendar);
+        Manifest manifest = Manifest.read(store, manifestIn(store, format), subject, definition);
         format.open(store);
         return new DirectoryTarget(store, subject.namespace(), format, manifest);
       } catch (IOException | RuntimeException e) {
@@ -112,6 +113,11 @@ public final class DirectoryTarget implements ExportTarget {
   @Override
   public Set<Long> namespaceUids() {
     return manifest.namespaceUids();
+  }
+
+  @Override
+  public Map<String, Integer> deletions() {
+    return manifest.deletions();
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.tallyring.export;
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -10,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.proto.namespace.Lineage;
-import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.StoreException;
@@ -39,8 +39,8 @@ public final class ExportRun {
   /**
    * Creates a run.
    *
-   * @param replaces whether it may overwrite the export of another lineage that it finds at its
-   *     start
+   * @param replaces whether it may overwrite the export of another lineage or a deleted metric that
+   *     it finds at its start
    */
   public ExportRun(
       Supplier<ServerConnection> connections,
@@ -119,9 +119,10 @@ public final class ExportRun {
     if (corrections != null) {
       corrections.beginScan(definition.getRevision());
     }
-    try (ExportTarget target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
+    try (ExportTarget target = opener.open(definition)) {
       if (!replaces || completedScans > 0) {
         checkLineage(definition, target.namespaceUids());
+        checkNotRecreated(definition, target.deletions());
       }
       Export export = new Export(rankings, target, scope, definition, listener, this::isStopped);
       List<ExportedSeries> all = export.writeAll();
@@ -143,6 +144,21 @@ public final class ExportRun {
       throw ConnectorException.failed(
           "--to: nothing was exported, because the target holds the export of another namespace named %s, which was deleted or is in another cluster. Export to a new target, or add --replace to overwrite and delete its windows"
               .formatted(definition.getName()));
+    }
+  }
+
+  /** Only a restore lowers the number of deletions, and an export continues after it. */
+  private void checkNotRecreated(NamespaceDefinition definition, Map<String, Integer> exported) {
+    for (MetricDefinition metric : definition.getMetricsList()) {
+      String name = metric.getName();
+      int deletions = definition.getDeletedMetricsOrDefault(name, 0);
+      if (scope.hasMetric(name)
+          && !metric.hasSlidingWindow()
+          && exported.getOrDefault(name, deletions) < deletions) {
+        throw ConnectorException.failed(
+            "--to: nothing was exported, because the target holds the export of a deleted metric named %s. Export to a new target, select other metrics with --metric, or add --replace to overwrite and delete its windows"
+                .formatted(name));
+      }
     }
   }
 

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RankedRow;
-import org.tallyring.topology.window.Calendar;
 
 /** The destination of an export. It stores the revision of each written window. Not thread-safe. */
 public interface ExportTarget extends AutoCloseable {
@@ -32,6 +32,11 @@ public interface ExportTarget extends AutoCloseable {
 
   /** The uids of the namespaces whose windows were stored when the target was opened. */
   Set<Long> namespaceUids();
+
+  /**
+   * By metric, how often its name had been deleted when it was last exported, if that is recorded.
+   */
+  Map<String, Integer> deletions();
 
   /** Whether the window is stored, even if its revision was lost. */
   default boolean has(MetricWindow window) {
@@ -69,12 +74,9 @@ public interface ExportTarget extends AutoCloseable {
   interface Opener {
 
     /**
-     * Opens the target for a namespace.
-     *
-     * @param namespaceUid distinguishes the namespace from a deleted one of the same name, whose
-     *     windows are outdated
-     * @param calendar defines the window boundaries
+     * Opens the target for a namespace. The windows of an earlier namespace or metric with the same
+     * name are outdated.
      */
-    ExportTarget open(long namespaceUid, Calendar calendar);
+    ExportTarget open(NamespaceDefinition definition);
   }
 }

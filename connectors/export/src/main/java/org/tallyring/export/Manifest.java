@@ -4,12 +4,16 @@ import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.topology.window.Calendar;
 
@@ -33,6 +37,8 @@ final class Manifest {
   private final ObjectStore store;
   private final String file;
   private final Subject subject;
+  private final NamespaceDefinition definition;
+  private final SortedMap<String, Integer> deletions = new TreeMap<>();
   private final NavigableMap<MetricWindow, Long> revisions = new TreeMap<>();
   private Set<Long> namespaceUids = Set.of();
   private long savedAt = System.nanoTime();
@@ -42,13 +48,19 @@ final class Manifest {
    * The JSON document.
    *
    * @param revisions the revision of each window, by window name
+   * @param deletions see {@link ExportTarget#deletions}; null up to release 0.10.0
    */
-  private record Content(Subject subject, SortedMap<String, Long> revisions) {}
+  private record Content(
+      Subject subject,
+      SortedMap<String, Long> revisions,
+      @Nullable SortedMap<String, Integer> deletions) {}
 
-  private Manifest(ObjectStore store, String file, Subject subject) {
+  private Manifest(
+      ObjectStore store, String file, Subject subject, NamespaceDefinition definition) {
     this.store = store;
     this.file = file;
     this.subject = subject;
+    this.definition = definition;
   }
 
   /**
@@ -56,13 +68,13 @@ final class Manifest {
    *
    * @param subject identifies the current export; windows written for another subject are marked
    *     outdated
-   * @param calendar defines the window boundaries
    * @throws ConnectorException if the manifest is corrupt, or has another namespace or other
    *     filters
    */
-  static Manifest read(ObjectStore store, String file, Subject subject, Calendar calendar)
+  static Manifest read(
+      ObjectStore store, String file, Subject subject, NamespaceDefinition definition)
       throws IOException {
-    Manifest manifest = new Manifest(store, file, subject);
+    Manifest manifest = new Manifest(store, file, subject, definition);
     Optional<byte[]> content = store.read(file);
     if (content.isEmpty()) {
       return manifest;
@@ -86,12 +98,23 @@ final class Manifest {
     subject.checkSameFilters(stored.subject().rows(), store.describe(""), "another directory");
     manifest.namespaceUids = Set.of(stored.subject().namespaceUid());
     boolean same = stored.subject().equals(subject);
+    if (stored.deletions() != null) {
+      manifest.deletions.putAll(stored.deletions());
+    } else {
+      manifest.dirty = same;
+    }
+    Calendar calendar = Namespaces.calendar(definition);
     stored
         .revisions()
-        .forEach((name, revision) ->
-            manifest.revisions.put(
-                MetricWindow.named(name, calendar),
-                subject.revisionOf(revision, same, stored.subject().rows(), store.describe(""))));
+        .forEach((name, revision) -> {
+          MetricWindow window = MetricWindow.named(name, calendar);
+          int now = definition.getDeletedMetricsOrDefault(window.metric(), 0);
+          boolean sameMetric = manifest.deletions.computeIfAbsent(window.metric(), _ -> now) == now;
+          manifest.revisions.put(
+              window,
+              subject.revisionOf(
+                  revision, same && sameMetric, stored.subject().rows(), store.describe("")));
+        });
     return manifest;
   }
 
@@ -103,8 +126,13 @@ final class Manifest {
     return namespaceUids;
   }
 
+  Map<String, Integer> deletions() {
+    return deletions;
+  }
+
   void put(MetricWindow window, long revision) throws IOException {
     revisions.put(window, revision);
+    deletions.put(window.metric(), definition.getDeletedMetricsOrDefault(window.metric(), 0));
     dirty = true;
     if (System.nanoTime() - savedAt >= SAVE_INTERVAL_NANOS) {
       save();
@@ -117,7 +145,7 @@ final class Manifest {
     }
     SortedMap<String, Long> named = new TreeMap<>();
     revisions.forEach((window, revision) -> named.put(window.name(), revision));
-    store.write(file, JSON.writeValueAsBytes(new Content(subject, named)));
+    store.write(file, JSON.writeValueAsBytes(new Content(subject, named, deletions)));
     dirty = false;
     savedAt = System.nanoTime();
   }

@@ -9,6 +9,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -16,8 +18,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
@@ -32,6 +38,12 @@ public final class PostgresTarget implements ExportTarget {
   private static final Set<String> AUTH_FAILURE_STATES = Set.of("28P01", "28000", "08004");
 
   private static final int VALIDATION_TIMEOUT_SECONDS = 10;
+
+  /**
+   * The prefix of the column {@code rows}, which releases up to 0.10.0 did not write. It has no
+   * column of its own, because a writer may lack the privilege to add one.
+   */
+  private static final Pattern PREFIX = Pattern.compile("deletions (?<deletions>\\d+); ");
 
   private static final String CREATE_TABLES =
       """
@@ -73,7 +85,7 @@ public final class PostgresTarget implements ExportTarget {
 
   private static final String SELECT_REVISIONS =
       """
-      select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows, namespace_uid
+      select metric, "window", start, revision, rows, namespace_uid
       from tally_windows
       where namespace = ?
       """;
@@ -157,18 +169,24 @@ public final class PostgresTarget implements ExportTarget {
 
   private final PostgresAddress address;
   private final Subject subject;
+  private final NamespaceDefinition definition;
+  private final Map<String, Integer> deletions = new HashMap<>();
   private final NavigableMap<MetricWindow, Long> revisions = new TreeMap<>();
   private final Set<Long> namespaceUids = new HashSet<>();
   private Connection connection;
 
   private PostgresTarget(
-      PostgresAddress address, Connection connection, Subject subject, Calendar calendar)
+      PostgresAddress address,
+      Connection connection,
+      Subject subject,
+      NamespaceDefinition definition)
       throws SQLException {
     this.address = address;
     this.connection = connection;
     this.subject = subject;
+    this.definition = definition;
     createTables();
-    readRevisions(calendar);
+    readRevisions(Namespaces.calendar(definition));
     connection.setAutoCommit(false);
   }
 
@@ -182,12 +200,12 @@ public final class PostgresTarget implements ExportTarget {
    */
   public static Opener at(String to, @Nullable Path passwordFile, String namespace, String rows) {
     PostgresAddress address = PostgresAddress.of(to, passwordFile, System.getenv());
-    return (namespaceUid, calendar) -> {
+    return definition -> {
       try {
         Connection connection = address.connect();
         try {
           return new PostgresTarget(
-              address, connection, new Subject(namespace, namespaceUid, rows), calendar);
+              address, connection, new Subject(namespace, definition.getUid(), rows), definition);
         } catch (SQLException | RuntimeException e) {
           connection.close();
           throw e;
@@ -228,23 +246,53 @@ public final class PostgresTarget implements ExportTarget {
   }
 
   private void readRevisions(Calendar calendar) throws SQLException {
+    Map<String, Integer> deletionsSinceRestore = new HashMap<>();
+    Set<String> recreated = new HashSet<>();
+    List<MetricWindow> unprefixed = new ArrayList<>();
     try (PreparedStatement statement = connection.prepareStatement(SELECT_REVISIONS)) {
-      statement.setLong(1, subject.namespaceUid());
-      statement.setString(2, subject.rows());
-      statement.setString(3, subject.namespace());
+      statement.setString(1, subject.namespace());
       try (ResultSet windows = statement.executeQuery()) {
         while (windows.next()) {
-          subject.checkSameFilters(windows.getString(6), address, "another database or schema");
-          namespaceUids.add(windows.getLong(7));
+          String metric = windows.getString(1);
           WindowLevel level = WindowLevel.valueOf(windows.getString(2).toUpperCase(Locale.ROOT));
           long start = windows.getObject(3, OffsetDateTime.class).toInstant().toEpochMilli();
+          MetricWindow window = new MetricWindow(metric, level, start, calendar);
+          String rows = windows.getString(5);
+          namespaceUids.add(windows.getLong(6));
+          boolean same = windows.getLong(6) == subject.namespaceUid();
+          Matcher prefix = PREFIX.matcher(rows);
+          if (prefix.lookingAt()) {
+            rows = rows.substring(prefix.end());
+            int deleted = Integer.parseInt(prefix.group("deletions"));
+            (same ? deletionsSinceRestore : deletions).merge(metric, deleted, Math::max);
+            if (deleted != definition.getDeletedMetricsOrDefault(metric, 0)) {
+              recreated.add(metric);
+              same = false;
+            }
+          } else if (!ExportTarget.isFrozen(windows.getLong(4))) {
+            unprefixed.add(window);
+          }
+          subject.checkSameFilters(rows, address, "another database or schema");
           revisions.put(
-              new MetricWindow(windows.getString(1), level, start, calendar),
+              window,
               subject.revisionOf(
-                  windows.getLong(4), windows.getBoolean(5), windows.getString(6), address));
+                  windows.getLong(4), same && rows.equals(subject.rows()), rows, address));
         }
       }
     }
+    deletions.putAll(deletionsSinceRestore);
+    unprefixed.stream()
+        .filter(window -> recreated.contains(window.metric()))
+        .forEach(window -> revisions.put(window, OUTDATED));
+  }
+
+  private String prefix(String metric) {
+    return "deletions " + definition.getDeletedMetricsOrDefault(metric, 0) + "; ";
+  }
+
+  @Override
+  public Map<String, Integer> deletions() {
+    return deletions;
   }
 
   @Override
@@ -267,7 +315,7 @@ public final class PostgresTarget implements ExportTarget {
       setWindow(statement, window);
       statement.setLong(5, revision);
       statement.setLong(6, subject.namespaceUid());
-      statement.setString(7, subject.rows());
+      statement.setString(7, prefix(window.metric()) + subject.rows());
       if (statement.executeUpdate() == 0) {
         connection.rollback();
         return null;

@@ -27,15 +27,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.storage.DirectoryStore;
 import org.tallyring.storage.ObjectStore;
 import org.tallyring.storage.StoreException;
-import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 
 /** Tests exports to a directory across corrections, expiry and crashes. */
 final class ExportRunTest {
+
+  private static final NamespaceDefinition SHOP =
+      NamespaceDefinition.newBuilder().setUid(1).build();
 
   @TempDir
   @SuppressWarnings("NullAway.Init")
@@ -311,6 +314,41 @@ final class ExportRunTest {
   }
 
   @Test
+  void replacesTheFilesOfARecreatedMetricOnlyOnRequest() throws IOException {
+    rankings.count(1, 1, Map.of("a", 5L));
+    rankings.count(2, 1, Map.of("b", 5L));
+    export(Scope.ALL);
+    Map<String, List<String>> before = files();
+
+    rankings.recreateMetric();
+    rankings.count(2, 1, Map.of("c", 5L));
+    for (int run = 0; run < 2; run++) {
+      assertThatThrownBy(() -> export(Scope.ALL)).hasMessageContainingAll("clicks", "--replace");
+    }
+    assertThat(files()).isEqualTo(before);
+
+    replaces = true;
+    export(Scope.ALL);
+    replaces = false;
+    export(Scope.ALL);
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T20.jsonl", List.of("c=5")));
+  }
+
+  @Test
+  void continuesAndProtectsAManifestWithoutMetricDeletions() throws IOException {
+    rankings.recreateMetric();
+    rankings.count(1, 1, Map.of("a", 5L));
+    export(Scope.ALL);
+    Path manifest = exportDirectory.resolve("manifest-jsonl.json");
+    Files.writeString(manifest, Files.readString(manifest).replaceFirst(",\"deletions.*", "}"));
+
+    export(Scope.ALL);
+    rankings.recreateMetric();
+
+    assertThatThrownBy(() -> export(Scope.ALL)).hasMessageContaining("--replace");
+  }
+
+  @Test
   void reportsExpiredWindowsAndKeepsExistingFiles() throws IOException {
     rankings.count(9, 0, Map.of("a", 5L));
     export(Scope.ALL);
@@ -408,14 +446,14 @@ final class ExportRunTest {
   void rewritesTheFilesOfAKilledExport() throws IOException {
     rankings.count(1, 0, Map.of("a", 5L));
     MetricWindow window = new MetricWindow("clicks", WindowLevel.HOUR, FakeRankings.hour(1));
-    try (ExportTarget target = target("top " + Scope.ALL).open(1, Calendar.UTC)) {
+    try (ExportTarget target = target("top " + Scope.ALL).open(SHOP)) {
       // Simulate a crash: one file is complete but not in the manifest, and another is half
       // written.
       write(target, window, true);
       assertThat(Files.exists(exportDirectory.resolve("manifest-jsonl.json"))).isFalse();
       write(target, window.at(FakeRankings.hour(2)), false);
       Files.writeString(exportDirectory.resolve(".part"), "{\"half\":");
-      assertThatThrownBy(() -> target("").open(1, Calendar.UTC))
+      assertThatThrownBy(() -> target("").open(SHOP))
           .isInstanceOf(ConnectorException.class)
           .hasMessageContaining("locked by another export");
     }
@@ -437,14 +475,14 @@ final class ExportRunTest {
 
   @Test
   void rejectsASecondNamespaceInADirectory() {
-    target("").open(1, Calendar.UTC).close();
+    target("").open(SHOP).close();
     rankings.count(1, 0, Map.of("a", 5L));
     export(Scope.ALL);
 
     assertThatThrownBy(() ->
             DirectoryTarget.at(
                     () -> new DirectoryStore(exportDirectory), new JsonLinesFormat(), "other", "")
-                .open(1, Calendar.UTC))
+                .open(SHOP))
         .isInstanceOf(ConnectorException.class)
         .hasMessageContaining("holds an export of namespace shop; use a separate directory");
   }
@@ -465,7 +503,7 @@ final class ExportRunTest {
                   new ParquetFormat(List.of(), notifications::add),
                   "shop",
                   "all")
-              .open(1, Calendar.UTC)) {
+              .open(SHOP)) {
         assertThat(target.revisions().values()).containsExactly(7L);
       }
     }
@@ -544,7 +582,7 @@ final class ExportRunTest {
             new ParquetFormat(List.of(), notifications::add),
             "shop",
             "all")
-        .open(1, Calendar.UTC);
+        .open(SHOP);
   }
 
   private static void write(ExportTarget target, String metric, long count, int scale) {

@@ -62,6 +62,7 @@ final class FakeRankings implements AutoCloseable {
   private volatile long latest = LATEST;
   private final AtomicInteger uid = new AtomicInteger(1);
   private volatile long replacesUid;
+  private final AtomicInteger deletions = new AtomicInteger();
   private volatile long retainedFrom;
   private volatile @Nullable Duration keyTtl;
   private final AtomicInteger cursorsToExpire = new AtomicInteger();
@@ -125,6 +126,12 @@ final class FakeRankings implements AutoCloseable {
     replaceNamespace();
   }
 
+  /** Deletes the metric and creates it again. */
+  void recreateMetric() {
+    deletions.incrementAndGet();
+    hours.headMap(LATEST).clear();
+  }
+
   /** Fails the next {@code pages} requests that have a page token with an expired cursor. */
   void expireCursors(int pages) {
     cursorsToExpire.set(pages);
@@ -170,6 +177,7 @@ final class FakeRankings implements AutoCloseable {
               .setName(request.getName())
               .setUid(uid.get())
               .setReplacesUid(replacesUid)
+              .putDeletedMetrics("clicks", deletions.get())
               .addMetrics(MetricDefinition.newBuilder().setName("clicks").addLabels("country"));
       @Nullable Duration ttl = keyTtl;
       if (ttl != null) {

@@ -362,7 +362,7 @@ final class ExportIT {
 
   @ParameterizedTest
   @EnumSource(names = {"CSV", "POSTGRES"})
-  void aRecreatedNamespaceReplacesAnExportOnlyOnRequest(Format format) throws Exception {
+  void aRecreatedNamespaceOrMetricReplacesAnExportOnlyOnRequest(Format format) throws Exception {
     String namespace = "lost-" + format.name().toLowerCase(Locale.ROOT);
     Path directory = processes.directory().resolve(namespace);
     Path password =
@@ -390,11 +390,25 @@ final class ExportIT {
       cluster.tally().succeed("export --replace " + export);
       cluster.tally().succeed("export " + export);
       assertThat(keys(statement, table)).isEqualTo("new");
+
+      cluster.tally().succeed("metric create other --namespace " + namespace);
+      cluster.tally().succeed("metric delete clicks --yes --namespace " + namespace);
+      cluster.tally().succeed("metric create clicks --namespace " + namespace);
+      recordOneKey(namespace, "newer", begin + HOUR);
+      assertThat(cluster.tally().run("export", export.split(" ")).stderr())
+          .contains("a deleted metric named clicks");
+      cluster.tally().succeed("export --replace " + export);
+      cluster.tally().succeed("export " + export);
+      assertThat(keys(statement, table)).isEqualTo("newer");
     }
   }
 
   private static void createWithOneKey(String namespace, String key, long seconds) {
     cluster.tally().succeed("namespace create " + namespace + " --metrics clicks");
+    recordOneKey(namespace, key, seconds);
+  }
+
+  private static void recordOneKey(String namespace, String key, long seconds) {
     cluster.awaitLatestDefinition(namespace);
     cluster
         .api()
