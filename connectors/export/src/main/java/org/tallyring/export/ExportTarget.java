@@ -30,7 +30,10 @@ public interface ExportTarget extends AutoCloseable {
   /** The stored revision of each window. */
   NavigableMap<MetricWindow, Long> revisions();
 
-  /** The uids of the namespaces whose windows were stored when the target was opened. */
+  /**
+   * The uids of the namespaces whose windows were stored when the target was opened, and the oldest
+   * uids of their lineages.
+   */
   Set<Long> namespaceUids();
 
   /**

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.ObjectStore;
@@ -49,11 +51,14 @@ final class Manifest {
    *
    * @param revisions the revision of each window, by window name
    * @param deletions see {@link ExportTarget#deletions}; null up to release 0.10.0
+   * @param originUid the oldest uid of the lineage, which all restores of a backup share; 0 up to
+   *     release 0.10.0
    */
   private record Content(
       Subject subject,
       SortedMap<String, Long> revisions,
-      @Nullable SortedMap<String, Integer> deletions) {}
+      @Nullable SortedMap<String, Integer> deletions,
+      long originUid) {}
 
   private Manifest(
       ObjectStore store, String file, Subject subject, NamespaceDefinition definition) {
@@ -96,7 +101,8 @@ final class Manifest {
               + "; use a separate directory for each namespace");
     }
     subject.checkSameFilters(stored.subject().rows(), store.describe(""), "another directory");
-    manifest.namespaceUids = Set.of(stored.subject().namespaceUid());
+    manifest.namespaceUids =
+        Set.copyOf(List.of(stored.subject().namespaceUid(), stored.originUid()));
     boolean same = stored.subject().equals(subject);
     if (stored.deletions() != null) {
       manifest.deletions.putAll(stored.deletions());
@@ -145,7 +151,10 @@ final class Manifest {
     }
     SortedMap<String, Long> named = new TreeMap<>();
     revisions.forEach((window, revision) -> named.put(window.name(), revision));
-    store.write(file, JSON.writeValueAsBytes(new Content(subject, named, deletions)));
+    store.write(
+        file,
+        JSON.writeValueAsBytes(
+            new Content(subject, named, deletions, Lineage.uids(definition).getLast())));
     dirty = false;
     savedAt = System.nanoTime();
   }

@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
+import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RankedRow;
@@ -43,7 +44,8 @@ public final class PostgresTarget implements ExportTarget {
    * The prefix of the column {@code rows}, which releases up to 0.10.0 did not write. It has no
    * column of its own, because a writer may lack the privilege to add one.
    */
-  private static final Pattern PREFIX = Pattern.compile("deletions (?<deletions>\\d+); ");
+  private static final Pattern PREFIX =
+      Pattern.compile("origin (?<origin>-?\\d+), deletions (?<deletions>\\d+); ");
 
   private static final String CREATE_TABLES =
       """
@@ -263,6 +265,7 @@ public final class PostgresTarget implements ExportTarget {
           Matcher prefix = PREFIX.matcher(rows);
           if (prefix.lookingAt()) {
             rows = rows.substring(prefix.end());
+            namespaceUids.add(Long.parseLong(prefix.group("origin")));
             int deleted = Integer.parseInt(prefix.group("deletions"));
             (same ? deletionsSinceRestore : deletions).merge(metric, deleted, Math::max);
             if (deleted != definition.getDeletedMetricsOrDefault(metric, 0)) {
@@ -287,7 +290,9 @@ public final class PostgresTarget implements ExportTarget {
   }
 
   private String prefix(String metric) {
-    return "deletions " + definition.getDeletedMetricsOrDefault(metric, 0) + "; ";
+    return "origin %s, deletions %s; "
+        .formatted(
+            Lineage.uids(definition).getLast(), definition.getDeletedMetricsOrDefault(metric, 0));
   }
 
   @Override

@@ -314,6 +314,17 @@ final class ExportRunTest {
   }
 
   @Test
+  void continuesAfterASecondRestoreOfOneBackup() throws IOException {
+    for (long count = 1; count <= 2; count++) {
+      rankings.restoreDeletedNamespace();
+      rankings.count(1, 0, Map.of("a", count));
+      export(Scope.ALL);
+    }
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=2")));
+  }
+
+  @Test
   void replacesTheFilesOfARecreatedMetricOnlyOnRequest() throws IOException {
     rankings.count(1, 1, Map.of("a", 5L));
     rankings.count(2, 1, Map.of("b", 5L));

@@ -62,6 +62,7 @@ final class FakeRankings implements AutoCloseable {
   private volatile long latest = LATEST;
   private final AtomicInteger uid = new AtomicInteger(1);
   private volatile long replacesUid;
+  private volatile long originUid;
   private final AtomicInteger deletions = new AtomicInteger();
   private volatile long retainedFrom;
   private volatile @Nullable Duration keyTtl;
@@ -126,6 +127,13 @@ final class FakeRankings implements AutoCloseable {
     replaceNamespace();
   }
 
+  /** Deletes the namespace, and restores an empty backup of the first one. */
+  void restoreDeletedNamespace() {
+    replacesUid = 0;
+    originUid = 1;
+    replaceNamespace();
+  }
+
   /** Deletes the metric and creates it again. */
   void recreateMetric() {
     deletions.incrementAndGet();
@@ -179,6 +187,9 @@ final class FakeRankings implements AutoCloseable {
               .setReplacesUid(replacesUid)
               .putDeletedMetrics("clicks", deletions.get())
               .addMetrics(MetricDefinition.newBuilder().setName("clicks").addLabels("country"));
+      if (originUid != 0) {
+        namespace.getRestoredFromBuilder().addUids(originUid);
+      }
       @Nullable Duration ttl = keyTtl;
       if (ttl != null) {
         namespace.setKeyTtlMillis(ttl.toMillis());

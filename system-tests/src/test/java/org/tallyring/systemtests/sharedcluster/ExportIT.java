@@ -400,6 +400,15 @@ final class ExportIT {
       cluster.tally().succeed("export --replace " + export);
       cluster.tally().succeed("export " + export);
       assertThat(keys(statement, table)).isEqualTo("newer");
+
+      cluster.tally().succeed("snapshot create " + namespace + " --namespace " + namespace);
+      for (int restore = 0; restore < 2; restore++) {
+        cluster.tally().succeed("namespace delete " + namespace);
+        cluster.tally().succeed("snapshot restore " + namespace);
+        cluster.awaitLatestDefinition(namespace);
+        cluster.tally().succeed("export " + export);
+      }
+      assertThat(keys(statement, table)).isEqualTo("newer");
     }
   }
 
