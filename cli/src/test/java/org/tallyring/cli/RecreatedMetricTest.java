@@ -37,7 +37,7 @@ import org.tallyring.shardserver.history.StorageFormat;
 /** An aggregator never reads the counts of one metric with the scale of another of that name. */
 final class RecreatedMetricTest {
 
-  private enum Read {
+  enum Read {
     COLLECTED(QueryRequest.newBuilder()),
     SCANNED(QueryRequest.newBuilder().setPrefix(ByteString.copyFromUtf8("a"))),
     LOOKED_UP(QueryRequest.newBuilder().addKeys(ByteString.copyFromUtf8("a")));

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -209,7 +210,7 @@ final class LaunchedCommandsIT {
         directory,
         Map.of(
             "ARCHIVE", BuildPaths.archive().toString(),
-            "BUILT", BuildPaths.jar().getParent().toString(),
+            "BUILT", Objects.requireNonNull(BuildPaths.jar().getParent()).toString(),
             "CLASS_DATA", classDataArchive(),
             "PORT", Integer.toString(port),
             "TALLY_SERVER", "127.0.0.1:" + port,

@@ -70,7 +70,7 @@ final class ExportIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   /** The export formats, each with the SQL table expression that reads it. */
-  private enum Format {
+  enum Format {
     CSV(
         "(select * replace (regexp_replace(key, '^''([=@-])', '\\1') as key)"
             + " from read_csv('%s/clicks/hour/*.csv', quote = '\"', types = {'key': 'VARCHAR'}))"),

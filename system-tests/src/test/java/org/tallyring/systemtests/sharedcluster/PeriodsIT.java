@@ -27,7 +27,9 @@ import org.tallyring.testkit.Tier;
 @Tag(Tier.EXTENDED)
 final class PeriodsIT {
 
+  @SuppressWarnings("TimeInStaticInitializer") // All tests share the events around this time.
   private static final Instant NOW = Instant.now();
+
   private static final LocalDate TODAY = LocalDate.ofInstant(NOW, ZoneOffset.UTC);
   private static final String SOLD = "periods/metrics/sold/";
 

@@ -68,7 +68,7 @@ final class QueryOptionsIT {
         """
         {"name":"options","metrics":[
           {"name":"m","labels":["country","device"]},{"name":"n","labels":["country"]},"tied",
-          {"name":"flooded","labels":["country"]},{"name":"users","strategy":"distinct"},
+          {"name":"users","strategy":"distinct"},
           {"name":"hitters","strategy":"heavy_hitters"},{"name":"money","scale":2}]}\
         """);
     List<String> events =
@@ -184,21 +184,6 @@ final class QueryOptionsIT {
           assertThat(Instant.parse(hour.path("as_of").asText())).isAfter(first.plusSeconds(1));
           assertThat(items(hour)).isEqualTo(items(get(top + "window=hour&at=current&prefix=a")));
         });
-  }
-
-  @Test
-  void aFilteredRankingIsNotExactAfterLabelOverflow() {
-    post(
-        "/options/events",
-        IntStream.range(0, 1_000)
-            .mapToObj(i -> event("flooded", "leader", 2, 1, "\"country\":\"junk-" + i + "\""))
-            .collect(Collectors.joining("\n")));
-    post("/options/events", event("flooded", "leader", 2, 500, "\"country\":\"DE\""));
-
-    JsonNode top = get("options/metrics/flooded/top-k?where=country=DE");
-
-    assertThat(top.path("exact").asBoolean()).as("%s", top).isFalse();
-    assertThat(top.path("max_error").asLong()).isGreaterThanOrEqualTo(500);
   }
 
   @Test

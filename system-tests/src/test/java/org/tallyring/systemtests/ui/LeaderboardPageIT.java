@@ -61,9 +61,9 @@ final class LeaderboardPageIT {
   @Test
   void theTileAndTheChartOfAStockHaveTheSameMonths() {
     site.define(
-        "{\"name\": \"ui-stock\", \"metrics\": [\"sold\", {\"name\": \"stock\", \"minimum\": 0}]}");
+        "{\"name\": \"ui-months\", \"metrics\": [\"sold\", {\"name\": \"stock\", \"minimum\": 0}]}");
     site.record(
-        "ui-stock",
+        "ui-months",
         Map.of("09-15", 5, "10-01", 100, "10-31", 30, "11-01", 7).entrySet().stream()
             .map(day ->
                 Map.<String, Object>of(
@@ -77,7 +77,7 @@ final class LeaderboardPageIT {
                     "2024-" + day.getKey() + "T12:00:00Z"))
             .toList());
 
-    tab.open(site.url("/?namespace=ui-stock&metric=stock&window=month&at=2024-11-01"));
+    tab.open(site.url("/?namespace=ui-months&metric=stock&window=month&at=2024-11-01"));
 
     assertThat(tab.find("[data-metric=stock] strong")).hasText("7");
     assertThat(tab.find("[data-metric=stock] .earlier")).hasText("130");

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -93,7 +94,7 @@ final class TableWalkIT {
             .all();
     if (!options.isEmpty()) {
       Locator option = pick(options);
-      option.locator("..").selectOption(option.getAttribute("value"));
+      option.locator("..").selectOption(Objects.requireNonNull(option.getAttribute("value")));
     }
   }
 
@@ -172,11 +173,12 @@ final class TableWalkIT {
 
   /** The rows of all tables and the tiles, each after the id of its panel. */
   private static Object tables(Tab tab) {
-    return tab.find("main tr, #tiles li")
-        .evaluateAll(
-            """
-            rows => rows.map(row => [row.closest('section[id]').id,
-              ...[...row.children].map(cell => cell.textContent)].join('|')).join('\\n')
-            """);
+    return Objects.requireNonNull(
+        tab.find("main tr, #tiles li")
+            .evaluateAll(
+                """
+                rows => rows.map(row => [row.closest('section[id]').id,
+                  ...[...row.children].map(cell => cell.textContent)].join('|')).join('\\n')
+                """));
   }
 }

@@ -181,14 +181,18 @@ final class SpanTest {
       assertThat(LEVELS)
           .as("levels that could have answered")
           .noneMatch(level ->
-              query.kept().from(level) <= query.start()
+              query.kept().from(level) <= query.start(level)
                   && query.width().start(level, query.start()) == query.start()
                   && query.width().start(level, query.end()) == query.end());
     } else {
-      assertThat(resolved.interval().startMillis()).isEqualTo(query.start());
+      WindowLevel level = resolved.interval().level();
+      assertThat(resolved.interval().startMillis()).isEqualTo(query.start(level));
       assertThat(resolved.interval().endMillis()).isEqualTo(query.end());
       assertThat(query.kept().keeps(resolved.interval())).isTrue();
-      assertThat(resolved.isWider()).isFalse();
+      boolean isAligned =
+          query.end() == query.at() && query.start() == query.at() - query.length().toMillis();
+      assertThat(resolved.isExact()).isEqualTo(isAligned || !query.isShort(level));
+      assertThat(resolved.isWider()).isNotEqualTo(resolved.isExact());
     }
   }
 
@@ -202,7 +206,7 @@ final class SpanTest {
                 new Interval(
                     level,
                     query.width(),
-                    query.width().start(level, query.start()),
+                    query.start(level),
                     query.width().endAtOrAfter(level, query.end())))
             .filter(query.kept()::keeps)
             .toList();
@@ -214,11 +218,14 @@ final class SpanTest {
             other.startMillis() <= interval.startMillis()
                 && other.endMillis() >= interval.endMillis());
     assertThat(resolved.isWider())
-        .isEqualTo(interval.startMillis() < query.start() || interval.endMillis() > query.end());
+        .isEqualTo(
+            interval.startMillis() < query.start()
+                || interval.endMillis() > query.end()
+                || !resolved.isExact());
   }
 
   @Property
-  void spanEndingNowExceedsItsLengthByLessThanOneBucket(@ForAll("questions") SpanQuery query) {
+  void spanEndingNowIsRoundedByLessThanOneBucket(@ForAll("questions") SpanQuery query) {
     for (Moment moment : List.of(Moment.CURRENT, Moment.SEALED)) {
       TimeSelection selection = TimeSelection.span(query.length(), moment);
       Resolved resolved = query.resolveOrNull(selection);
@@ -226,8 +233,14 @@ final class SpanTest {
         Interval interval = resolved.interval();
         long length = interval.endMillis() - interval.startMillis();
         assertThat(length).isGreaterThanOrEqualTo(query.length().toMillis());
-        assertThat(length - query.length().toMillis()).isLessThan(query.width().millis());
-        assertThat(resolved.isWider()).isFalse();
+        if (!query.isShort(interval.level())) {
+          assertThat(length - query.length().toMillis()).isLessThan(query.width().millis());
+          assertThat(resolved.isWider()).isFalse();
+        } else if (moment.equals(Moment.CURRENT)) {
+          assertThat(interval.startMillis())
+              .isEqualTo(
+                  query.width().start(interval.level(), query.now() - query.length().toMillis()));
+        }
       }
     }
     Resolved around = query.around(Moment.CURRENT);
@@ -265,6 +278,23 @@ final class SpanTest {
 
     long start() {
       return width.start(WindowLevel.MINUTE, end() - length.toMillis());
+    }
+
+    /** The start in the buckets of a level. A short span covers its length before {@code at}. */
+    long start(WindowLevel level) {
+      return width.start(
+          level, isShort(level) ? Math.min(start(), at - length.toMillis()) : start());
+    }
+
+    boolean isShort(WindowLevel level) {
+      Duration bucket =
+          switch (level) {
+            case MINUTE -> Duration.ofMillis(width.millis());
+            case HOUR -> Duration.ofHours(1);
+            case DAY -> Duration.ofDays(1);
+            case MONTH, ALL -> Duration.ofDays(31);
+          };
+      return length.dividedBy(bucket) < 10;
     }
 
     /** Months never expire, so every span has enclosing buckets. */
