@@ -54,8 +54,7 @@
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
-    <!-- Held until a later release has been tested with its gRPC, Protobuf and Prometheus modules. -->
-    <armeria.version>1.35.0</armeria.version>
+    <vertx.version>5.2.3</vertx.version>
     <junit.version>6.1.3</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
     <micrometer.version>1.18.1</micrometer.version>
@@ -81,8 +80,6 @@
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <!-- Issues certificates, which the JDK cannot. -->
     <bouncycastle.version>1.87</bouncycastle.version>
-    <!-- Armeria and AssertJ ask for different versions. -->
-    <byte-buddy.version>1.18.18</byte-buddy.version>
     <caffeine.version>3.3.1</caffeine.version>
     <common-protos.version>2.85.0</common-protos.version>
     <!-- Unpacks zip, bzip2, xz and zstd; the next two do the work for xz and zstd. -->
@@ -122,7 +119,6 @@
     <progressbar.version>0.10.2</progressbar.version>
     <!-- Supports servers from 9.1 on. -->
     <postgresql.version>42.7.15</postgresql.version>
-    <prometheus-exposition.version>1.10.0</prometheus-exposition.version>
     <!-- Held at 3.5.x: what is compiled against it runs with Spring Boot 4 as well. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- For its health classes, which have other names in Spring Boot 3. -->
@@ -134,7 +130,6 @@
     -->
     <preact.version>10.26.4</preact.version>
     <uplot.version>1.6.30</uplot.version>
-    <brotli4j.version>1.24.0</brotli4j.version>
     <!-- Recognizes crawlers by the rules of uap-core that it bundles. -->
     <uap-java.version>1.6.1</uap-java.version>
     <!-- Loads the rules of uap-java. Tests read the compose file with it, since Jackson knows no anchors. -->
@@ -247,9 +242,8 @@
   <dependencyManagement>
     <dependencies>
       <!--
-        BOMs. The first import wins, so the order is the policy: Netty first, because ZooKeeper, BookKeeper and Armeria
-        ask for three different versions and a mix of them fails at run time; Armeria after gRPC and Protobuf, whose
-        versions we choose ourselves; SLF4J, because Armeria asks for 1.7 and its binding would win.
+        BOMs. The first import wins, so the order is the policy: Netty first, because ZooKeeper, BookKeeper and Vert.x
+        ask for three different versions and a mix of them fails at run time.
       -->
       <dependency>
         <groupId>io.netty</groupId>
@@ -276,13 +270,6 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>bom</artifactId>
         <version>${aws-sdk.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>com.linecorp.armeria</groupId>
-        <artifactId>armeria-bom</artifactId>
-        <version>${armeria.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -345,11 +332,6 @@
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-engine</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>net.bytebuddy</groupId>
-        <artifactId>byte-buddy</artifactId>
-        <version>${byte-buddy.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
@@ -517,15 +499,9 @@
         <artifactId>commons-logging</artifactId>
         <version>${commons-logging.version}</version>
       </dependency>
-      <!-- Armeria asks for 1.4.3, Micrometer for 1.7.0. -->
-      <dependency>
-        <groupId>io.prometheus</groupId>
-        <artifactId>prometheus-metrics-exposition-formats</artifactId>
-        <version>${prometheus-exposition.version}</version>
-      </dependency>
 
       <!--
-        Coordination and journal. ZooKeeper, BookKeeper and Armeria each bring Netty's native libraries for every platform;
+        Coordination and journal. ZooKeeper and BookKeeper each bring Netty's native libraries for every platform;
         an exclusion cannot name a classifier, so they are excluded in all places and cli adds those for Linux on x86-64 back.
         A native has to be excluded everywhere: one place left brings it back.
       -->
@@ -629,111 +605,16 @@
         <version>${snappy.version}</version>
       </dependency>
 
-      <!--
-        Aggregator. Natives out as above. Armeria compresses responses with gzip only if the classes of brotli4j are there,
-        though not its native part; they come as a dependency of their own, without what that brings along.
-      -->
+      <!-- Aggregator -->
       <dependency>
-        <groupId>com.aayushatharva.brotli4j</groupId>
-        <artifactId>brotli4j</artifactId>
-        <version>${brotli4j.version}</version>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-core</artifactId>
+        <version>${vertx.version}</version>
         <exclusions>
+          <!-- Vert.x works with either generation of Jackson. -->
           <exclusion>
-            <groupId>*</groupId>
+            <groupId>tools.jackson.core</groupId>
             <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.linecorp.armeria</groupId>
-        <artifactId>armeria</artifactId>
-        <version>${armeria.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-tcnative-boringssl-static</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-epoll</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-io_uring</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-kqueue</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-resolver-dns-native-macos</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>com.aayushatharva.brotli4j</groupId>
-            <artifactId>brotli4j</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.linecorp.armeria</groupId>
-        <artifactId>armeria-grpc</artifactId>
-        <version>${armeria.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-tcnative-boringssl-static</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-epoll</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-io_uring</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-kqueue</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-resolver-dns-native-macos</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>com.aayushatharva.brotli4j</groupId>
-            <artifactId>brotli4j</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.linecorp.armeria</groupId>
-        <artifactId>armeria-prometheus1</artifactId>
-        <version>${armeria.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-tcnative-boringssl-static</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-epoll</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-io_uring</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-kqueue</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-resolver-dns-native-macos</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>com.aayushatharva.brotli4j</groupId>
-            <artifactId>brotli4j</artifactId>
           </exclusion>
         </exclusions>
       </dependency>

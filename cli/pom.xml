@@ -100,7 +100,7 @@
       <scope>runtime</scope>
     </dependency>
     <!--
-      TLS for the aggregator's port; elsewhere Armeria falls back to the JDK's. HTTP/1.1 callers open more connections
+      TLS for the aggregator's port; elsewhere it uses the JDK's. HTTP/1.1 callers open more connections
       when responses are late, and the JDK's slow handshakes would then take the CPU that a failover needs.
     -->
     <dependency>

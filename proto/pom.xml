@@ -107,10 +107,9 @@
             </goals>
             <configuration>
               <javaEnabled>false</javaEnabled>
-              <!-- Armeria's documentation page finds the comments of the API in this place. -->
-              <outputDescriptorFile>${project.build.outputDirectory}/META-INF/armeria/grpc/tallyring.dsc</outputDescriptorFile>
+              <!-- ReleasedApiTest compares it with the released API. -->
+              <outputDescriptorFile>${project.build.testOutputDirectory}/tallyring.dsc</outputDescriptorFile>
               <outputDescriptorIncludeImports>true</outputDescriptorIncludeImports>
-              <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
             </configuration>
           </execution>
         </executions>

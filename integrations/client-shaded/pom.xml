@@ -81,9 +81,8 @@
                     <exclude>META-INF/services/reactor.*</exclude>
                     <!-- 15 MB of native TLS libraries, which the client does not use. -->
                     <exclude>META-INF/native/*tcnative*</exclude>
-                    <!-- Sources of generated classes, and comments for the servers' documentation. -->
+                    <!-- Sources of generated classes. -->
                     <exclude>**/*.proto</exclude>
-                    <exclude>META-INF/armeria/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -25,7 +25,7 @@
   <logger name="org.apache.zookeeper" level="${tally.log.engines:-WARN}"/>
   <logger name="org.apache.curator" level="${tally.log.engines:-WARN}"/>
   <logger name="org.apache.bookkeeper" level="${tally.log.engines:-WARN}"/>
-  <logger name="com.linecorp.armeria" level="${tally.log.engines:-WARN}"/>
+  <logger name="io.vertx" level="${tally.log.engines:-WARN}"/>
   <logger name="io.netty" level="${tally.log.engines:-WARN}"/>
   <logger name="io.grpc" level="${tally.log.engines:-WARN}"/>
   <logger name="nl.basjes.parse" level="${tally.log.engines:-WARN}"/>
@@ -43,10 +43,6 @@
   <logger name="org.apache.bookkeeper.client.LedgerHandle" level="OFF"/>
   <logger name="org.apache.bookkeeper.proto.WriteEntryProcessorV3" level="OFF"/>
   <logger name="org.apache.bookkeeper.proto.ReadEntryProcessorV3" level="WARN"/>
-
-  <!-- WARN "Some path variables ... do not have their corresponding parameters", for each REST method
-       that takes its parameters from the request itself. -->
-  <logger name="com.linecorp.armeria.internal.server.annotation.AnnotatedServiceFactory" level="ERROR"/>
 
   <root level="${tally.log.level:-INFO}">
     <appender-ref ref="STDERR"/>

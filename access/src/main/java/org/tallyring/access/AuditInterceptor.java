@@ -41,7 +41,7 @@ public final class AuditInterceptor implements ServerInterceptor {
   private final Consumer<String> lines;
 
   /**
-   * Creates an interceptor, which must run after {@link AuthInterceptor}.
+   * Creates an interceptor, which must run behind the {@link Gate}.
    *
    * @param definitions looks up a namespace's current definition; empty if it does not exist
    * @param lines receives each audit line
@@ -59,12 +59,13 @@ public final class AuditInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     String method = call.getMethodDescriptor().getFullMethodName();
-    RequiredPermission permission = RpcPermissions.of(method);
-    CallContext context = CallContext.KEY.get();
-    if (permission == null || permission.role() != Role.ADMIN || context == null) {
+    Call gated = Call.current();
+    RequiredPermission permission = gated.policy().permission();
+    if (permission.role() != Role.ADMIN) {
       return next.startCall(call, headers);
     }
-    Entry entry = new Entry(method.substring(method.lastIndexOf('.') + 1), permission, context);
+    Entry entry =
+        new Entry(method.substring(method.lastIndexOf('.') + 1), permission, gated.origin());
     ServerCall.Listener<Q> listener =
         next.startCall(
             new SimpleForwardingServerCall<>(call) {

@@ -1,8 +1,6 @@
 package org.tallyring.access;
 
-import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
-import java.util.Objects;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -11,10 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Holds the authorization of one call. A long-lived call is checked again when the callers change
  * or its credential expires, so that it cannot outlive a revoked token. Thread-safe.
  */
-public final class AuthorizationContext {
-
-  /** Set on the thread that starts the call. */
-  static final Context.Key<AuthorizationContext> KEY = Context.key("tallyring-passage");
+final class AuthorizationContext {
 
   private final Authenticator authenticator;
   private final RequiredPermission permission;
@@ -26,7 +21,14 @@ public final class AuthorizationContext {
   /** The last namespace that passed the check, which is usually also the next one requested. */
   private volatile String permitted = "";
 
-  private AuthorizationContext(
+  /**
+   * Authenticates the caller.
+   *
+   * @param authorization the {@code Bearer TOKEN} header value; null if absent
+   * @param connection the TLS session; null for a plaintext connection
+   * @throws StatusRuntimeException if that fails
+   */
+  AuthorizationContext(
       Authenticator authenticator,
       RequiredPermission permission,
       @Nullable String authorization,
@@ -39,50 +41,7 @@ public final class AuthorizationContext {
     caller = authenticator.identify(authorization, connection);
   }
 
-  /**
-   * Authenticates the caller and checks permissions that do not depend on a namespace.
-   *
-   * @param authorization the {@code Bearer TOKEN} header value; null if absent
-   * @param connection the TLS session; null for a plaintext connection
-   * @throws StatusRuntimeException if authentication fails or the caller lacks the permission
-   */
-  public static AuthorizationContext authenticate(
-      Authenticator authenticator,
-      RequiredPermission permission,
-      @Nullable String authorization,
-      @Nullable SSLSession connection) {
-    AuthorizationContext context =
-        new AuthorizationContext(authenticator, permission, authorization, connection);
-    context.requireCluster();
-    return context;
-  }
-
-  /**
-   * Returns the context of the current call, for handlers that authorize messages themselves; null
-   * if authentication is disabled.
-   */
-  public static @Nullable AuthorizationContext current() {
-    return KEY.get();
-  }
-
-  /**
-   * Authorizes a request that the current call carries, as its own call would be.
-   *
-   * @param method the full name of its method
-   * @throws StatusRuntimeException if the caller lacks the role
-   */
-  public static void requireCarried(String method, Object request) {
-    AuthorizationContext carrier = current();
-    if (carrier != null) {
-      RequiredPermission needed = Objects.requireNonNull(RpcPermissions.of(method));
-      RequestNamespaces.each(
-          request,
-          RequestNamespaces.fallback(needed),
-          namespace -> needed.require(carrier.caller, namespace));
-    }
-  }
-
-  public Caller caller() {
+  Caller caller() {
     return caller;
   }
 
@@ -91,7 +50,7 @@ public final class AuthorizationContext {
    *
    * @throws StatusRuntimeException if the caller is no longer authorized
    */
-  public void renew() {
+  void renew() {
     long changes = authenticator.changes();
     if (changes != seenChanges || !authenticator.isUnexpired(caller)) {
       caller = authenticator.identify(authorization, connection);
@@ -112,7 +71,7 @@ public final class AuthorizationContext {
    * @param revoked must not block; may be called more than once
    * @return stops the checks; run it when the call ends
    */
-  public Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
+  Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
     return authenticator.afterEachReload(() -> {
       try {
         renew();
@@ -122,7 +81,8 @@ public final class AuthorizationContext {
     });
   }
 
-  private void requireCluster() {
+  /** Checks a permission that does not depend on a namespace. */
+  void requireCluster() {
     if (!permission.dependsOnNamespace()) {
       permission.require(caller, Grant.EVERYWHERE);
     }
@@ -133,7 +93,7 @@ public final class AuthorizationContext {
    *
    * @throws StatusRuntimeException if the caller lacks the role there
    */
-  public void require(String namespace) {
+  void require(String namespace) {
     if (!namespace.equals(permitted)) {
       permission.require(caller, namespace);
       permitted = namespace;

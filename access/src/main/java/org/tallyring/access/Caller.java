@@ -15,6 +15,9 @@ public record Caller(String name, List<Grant> grants, Instant until) {
   public static final Caller ANYBODY =
       new Caller("anybody", List.of(new Grant(Role.PEER, Grant.EVERYWHERE)), Instant.MAX);
 
+  /** The caller of a request without a valid credential. */
+  static final Caller NOBODY = new Caller("", List.of(), Instant.MAX);
+
   public Caller {
     grants = List.copyOf(grants);
   }

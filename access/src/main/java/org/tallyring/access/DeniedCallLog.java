@@ -3,15 +3,12 @@ package org.tallyring.access;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLSession;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,14 +18,13 @@ import org.slf4j.LoggerFactory;
  * <p>Anyone who reaches the port can cause a denial, so lines are truncated and rate limited. The
  * limit per source keeps one misconfigured client from hiding the others.
  */
-public final class DeniedCallLog {
+final class DeniedCallLog {
   static final Duration PERIOD = Duration.ofMinutes(10);
   static final int MAX_LINES = 100;
   static final int MAX_LINES_PER_SOURCE = 10;
   private static final int MAX_FIELD_LENGTH = 200;
   private static final Logger log = LoggerFactory.getLogger(DeniedCallLog.class);
 
-  private final Authenticator authenticator;
   private final InstantSource clock;
   private final Consumer<String> lines;
   private final Map<String, Integer> linesBySource = new HashMap<>();
@@ -36,20 +32,10 @@ public final class DeniedCallLog {
   private int written;
   private long omitted;
 
-  public DeniedCallLog(ServerSecurity security, InstantSource clock) {
+  DeniedCallLog(ServerSecurity security, InstantSource clock) {
     Consumer<String> audit = security.audit();
-    this.authenticator = security.authenticator();
     this.clock = clock;
     this.lines = audit == null ? line -> log.info("denied: {}", line) : audit;
-  }
-
-  /** Returns the name that a credential belongs to; empty if it is not valid. */
-  public String callerOf(@Nullable String authorization, @Nullable SSLSession connection) {
-    try {
-      return authenticator.identify(authorization, connection).name();
-    } catch (StatusRuntimeException unauthenticated) {
-      return "";
-    }
   }
 
   /**
@@ -58,7 +44,7 @@ public final class DeniedCallLog {
    * @param caller empty if the caller is not authenticated
    * @param address the client's IP address, without the port
    */
-  public synchronized void add(String caller, String address, String call, Status status) {
+  synchronized void add(String caller, String address, String call, Status status) {
     Instant now = clock.instant();
     if (now.isBefore(periodStart) || !now.isBefore(periodStart.plus(PERIOD))) {
       periodStart = now;

@@ -1,14 +1,19 @@
 package org.tallyring.access;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamRequest;
 
 /** Extracts the namespaces that a request addresses. */
-public final class RequestNamespaces {
+final class RequestNamespaces {
+
+  private static final Map<Descriptor, FieldDescriptor> FIELDS = new ConcurrentHashMap<>();
 
   private RequestNamespaces() {}
 
@@ -27,7 +32,7 @@ public final class RequestNamespaces {
   }
 
   /** Returns the namespace of a unary request. */
-  public static String of(Object message) {
+  static String of(Object message) {
     return orFallback(ofField((Message) message), Namespaces.DEFAULT);
   }
 
@@ -36,12 +41,15 @@ public final class RequestNamespaces {
   }
 
   private static String ofField(Message message) {
-    FieldDescriptor field = message.getDescriptorForType().findFieldByName("namespace");
-    if (field == null) {
-      field = message.getDescriptorForType().findFieldByName("name");
-    }
-    Object value = message.getField(field);
+    Object value =
+        message.getField(
+            FIELDS.computeIfAbsent(message.getDescriptorForType(), RequestNamespaces::fieldOf));
     return value instanceof NamespaceDefinition defined ? defined.getName() : value.toString();
+  }
+
+  private static FieldDescriptor fieldOf(Descriptor type) {
+    FieldDescriptor field = type.findFieldByName("namespace");
+    return field != null ? field : type.findFieldByName("name");
   }
 
   /** Returns the namespace to check for a request that names none. */

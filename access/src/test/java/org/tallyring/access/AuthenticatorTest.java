@@ -52,7 +52,7 @@ final class AuthenticatorTest {
     Authenticator authenticator = authenticator(null);
     assertThat(authenticator.identify("Bearer " + first, null).name()).isEqualTo("first");
     AuthorizationContext authorization =
-        AuthorizationContext.authenticate(
+        new AuthorizationContext(
             authenticator, RequiredPermission.of(Role.WRITE), "bearer " + first, null);
     authorization.require("shop");
 
@@ -69,7 +69,7 @@ final class AuthenticatorTest {
         .hasMessageStartingWith("UNAUTHENTICATED");
 
     AuthorizationContext other =
-        AuthorizationContext.authenticate(
+        new AuthorizationContext(
             authenticator, RequiredPermission.of(Role.WRITE), "Bearer " + second, null);
     other.require("other");
     file.remove("second");

@@ -86,13 +86,24 @@ final class ArchitectureTest {
   }
 
   @Test
+  void onlyThePortKnowsTheHttpServer() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("..aggregator.port..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.vertx..")
+        .check(CLASSES);
+  }
+
+  @Test
   void queryLogicDoesNotDependOnTheTransport() {
     noClasses()
         .that()
         .resideInAnyPackage("..collect..", "..merge..", "..cache..", "..aggregator.query..")
         .should()
         .dependOnClassesThat()
-        .resideInAnyPackage("com.linecorp..", "..aggregator.grpc..", "..aggregator.web..")
+        .resideInAnyPackage("..aggregator.port..", "..aggregator.grpc..", "..aggregator.web..")
         .check(CLASSES);
   }
 }

@@ -1,6 +1,5 @@
 package org.tallyring.cli;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.InternalLoggerFactory;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.JdkLoggerFactory;
 import java.util.HashMap;
@@ -12,8 +11,6 @@ import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.cli.alert.EventsCommand;
 import org.tallyring.cli.alert.IncidentsCommand;
 import org.tallyring.cli.alert.ThresholdCommand;
@@ -109,9 +106,6 @@ public final class Tally {
   private static final Set<String> SERVERS =
       Set.of("standalone", "node", "zookeeper", "bookie", "shard-server", "aggregator");
 
-  /** The servers that include an aggregator. */
-  private static final Set<String> AGGREGATORS = Set.of("standalone", "node", "aggregator");
-
   /** The commands that may use native compression. */
   private static final Set<String> COMPRESSORS =
       Set.of("backup", "backups", "restore", "export", "replay", "kafka");
@@ -145,9 +139,6 @@ public final class Tally {
     if (server) {
       // Also limits java.util.logging to warnings: gRPC logs every client with a wrong protocol.
       Logger.getLogger("").setLevel(Level.WARNING);
-      if (AGGREGATORS.contains(args[0])) {
-        loadAggregator();
-      }
     } else {
       // Netty creates its logger eagerly, and initializing Logback takes longer than most queries.
       InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
@@ -171,18 +162,6 @@ public final class Tally {
     int exitCode = commandLine(console, () -> new ServerRoles(console), called).execute(args);
     console.out().flush();
     return exitCode;
-  }
-
-  /** Loads the aggregator's classes on another thread while this one parses the arguments. */
-  private static void loadAggregator() {
-    // Logging must be initialized before a second thread requests a logger.
-    LoggerFactory.getILoggerFactory();
-    new ThreadFactoryBuilder()
-        .setNameFormat("loading")
-        .setDaemon(true)
-        .build()
-        .newThread(AggregatorServer::preloadClasses)
-        .start();
   }
 
   /** The JVM replaces the bytes that the locale's charset lacks, which would change a key. */

@@ -3,11 +3,10 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.linecorp.armeria.common.Flags;
-import com.linecorp.armeria.common.util.TlsEngineType;
+import io.netty.handler.ssl.OpenSsl;
 import org.junit.jupiter.api.Test;
 
-/** Armeria falls back silently if the native library is missing or does not match Netty. */
+/** The port falls back silently if the native library is missing or does not match Netty. */
 final class NativeTlsTest {
   @Test
   void theAggregatorUsesBoringSslOnTheSupportedPlatform() {
@@ -16,6 +15,6 @@ final class NativeTlsTest {
             && System.getProperty("os.arch").equals("amd64"),
         "the library is shipped only for Linux on x86-64");
 
-    assertThat(Flags.tlsEngineType()).isEqualTo(TlsEngineType.OPENSSL);
+    assertThat(OpenSsl.unavailabilityCause()).isNull();
   }
 }

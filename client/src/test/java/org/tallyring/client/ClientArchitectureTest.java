@@ -23,7 +23,7 @@ final class ClientArchitectureTest {
             "org.apache.zookeeper..",
             "org.apache.curator..",
             "org.apache.bookkeeper..",
-            "com.linecorp.armeria..",
+            "io.vertx..",
             "io.netty..")
         .check(CLASSES);
   }

@@ -70,7 +70,6 @@ public final class Node implements AutoCloseable {
     // During a repair, a rolling restart must not stop the node that has the other replica.
     servers.startAggregator(
         aggregator, () -> ready.isDone() && !stopping && !servers.isRepairing());
-    servers.warmUpConnections();
     log.info("Waiting for a ZooKeeper quorum at {}", bookie.zooKeeper());
     PeerProbe probe = servers.closeOnStop(new PeerProbe());
     servers.addCheck(probe::health);

@@ -28,7 +28,6 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
-import org.tallyring.aggregator.server.ConnectionWarmUp;
 import org.tallyring.node.zookeeper.EnsembleZooKeeper;
 import org.tallyring.node.zookeeper.LocalZooKeeper;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
@@ -214,11 +213,6 @@ public final class ServerGroup implements AutoCloseable {
                 ready,
                 this::outage));
     failWith(aggregator);
-  }
-
-  /** Runs a {@link ConnectionWarmUp} in the background, once the aggregator listens. */
-  void warmUpConnections() {
-    var _ = requireNonNull(aggregator).thenRunAsync(ConnectionWarmUp::run, executor);
   }
 
   /** Waits until the aggregator listens. */

@@ -36,8 +36,7 @@ final class ReleasedApiTest {
   @Test
   void releasedApiIsUnchanged() throws IOException {
     for (FileDescriptorProto file :
-        FileDescriptorSet.parseFrom(resource("/META-INF/armeria/grpc/tallyring.dsc"))
-            .getFileList()) {
+        FileDescriptorSet.parseFrom(resource("/tallyring.dsc")).getFileList()) {
       if (file.getPackage().startsWith("tallyring.")) {
         describe(file);
       }

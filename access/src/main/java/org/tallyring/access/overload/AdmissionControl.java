@@ -103,10 +103,6 @@ public final class AdmissionControl {
     return state;
   }
 
-  synchronized boolean tryReject(String namespace, CallClass kind) {
-    return queueOf(kind).tryReject(namespace, kind);
-  }
-
   void end(CallQueue.Call call, boolean left) {
     synchronized (this) {
       advance();

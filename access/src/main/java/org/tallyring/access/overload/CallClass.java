@@ -2,13 +2,8 @@ package org.tallyring.access.overload;
 
 import com.google.common.base.Splitter;
 import com.google.protobuf.Message;
-import com.google.protobuf.MessageLite;
-import io.grpc.MethodDescriptor;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.round.SmallReads;
-import org.tallyring.proto.v1.GetSeriesRequest;
-import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.QueryRequest;
 
 /** The kinds of call that queue separately within a namespace. */
@@ -19,7 +14,7 @@ public enum CallClass {
   RANK(1),
   /** The top keys or the total of an open window, which are cached. */
   TOP(1),
-  /** A large write. */
+  /** A large write. It is the class of every method that writes, until the size is known. */
   BATCH(4),
   /** Any other query. */
   SCAN(4),
@@ -27,6 +22,8 @@ public enum CallClass {
   EXPORT(4);
 
   private static final int MAX_SINGLE_BYTES = 1 << 10;
+  private static final int MAX_AWAITED_BYTES = 16 << 10;
+  private static final Splitter PAIRS = Splitter.on('&').omitEmptyStrings();
 
   /** The fields and parameters with which a query needs no scan of its own. */
   private static final Set<String> CACHED =
@@ -50,49 +47,45 @@ public enum CallClass {
   }
 
   /**
-   * Classifies a call. Returns null for those that never queue: probes, calls between servers,
-   * streams, and the admin calls with which an operator responds to an overload.
+   * Returns the class of a call, given that this is the class of its method.
    *
-   * @param method the name of its RPC, with or without the service
-   * @param bytes the size of its request; negative if unknown
+   * @param bytes the size of its request
    */
-  public static @Nullable CallClass of(String method, long bytes) {
-    return switch (method.substring(method.lastIndexOf('/') + 1)) {
-      case "Record" -> bytes >= 0 && bytes <= MAX_SINGLE_BYTES ? SINGLE : BATCH;
-      case "GetCounts" -> bytes <= MAX_SINGLE_BYTES ? SINGLE : SCAN;
-      case "GetRank" -> RANK;
-      case "RecordRecovered" -> BATCH;
-      case "ListRanking", "ListIncrements" -> EXPORT;
-      case "Query", "GetSeries", "GetTopK", "GetBreakdown", "GetTrending", "ReadCounted" -> SCAN;
-      default -> null;
-    };
+  private CallClass forSize(long bytes) {
+    if (this == BATCH && bytes <= MAX_SINGLE_BYTES) {
+      return SINGLE;
+    }
+    return this == SINGLE && bytes > MAX_SINGLE_BYTES ? SCAN : this;
   }
 
-  /** Classifies a REST request, whose path and query are {@code target}. */
-  public static @Nullable CallClass of(String method, String target, long bytes) {
-    CallClass kind = of(method, bytes);
-    if (kind == SCAN && target.contains("format=csv")) {
+  /** Returns the class of a REST request to a route of this class. */
+  public CallClass forRequest(String query, long bytes) {
+    if (this == BATCH) {
+      // The libraries send concurrent quota checks together, and a flood of batches must not stop
+      // them.
+      return bytes <= MAX_AWAITED_BYTES && query.contains("returning=") ? SINGLE : forSize(bytes);
+    }
+    if ((this == SCAN || this == TOP) && query.contains("format=csv")) {
       return EXPORT;
     }
-    return method.endsWith("GetTopK")
-            && Splitter.onPattern("[?&]")
-                .splitToStream(target)
-                .skip(1)
-                .allMatch(parameter -> CACHED.contains(parameter.split("=", 2)[0]))
-        ? TOP
-        : kind;
+    return this == TOP
+            && !PAIRS.splitToStream(query).allMatch(pair -> CACHED.contains(pair.split("=", 2)[0]))
+        ? SCAN
+        : this;
   }
 
-  /** Classifies a gRPC call. A general query may be a count, a rank or a top K. */
-  static @Nullable CallClass of(MethodDescriptor<?, ?> method, MessageLite request) {
-    CallClass kind = of(method.getFullMethodName(), request.getSerializedSize());
-    if (kind != null && request instanceof QueryRequest query && SmallReads.isSmall(query)) {
+  /**
+   * Returns the class of a call to an RPC of this class. A general query may be a count, a rank or
+   * a top K.
+   */
+  public CallClass forMessage(Message request, long bytes) {
+    if (request instanceof QueryRequest query && SmallReads.isSmall(query)) {
       return query.getRankOf().isEmpty() ? SINGLE : RANK;
     }
-    if (kind != null && (request instanceof QueryRequest || request instanceof GetTopKRequest)) {
-      return isCached((Message) request) ? TOP : SCAN;
+    if (this == TOP || request instanceof QueryRequest) {
+      return isCached(request) ? TOP : SCAN;
     }
-    return request instanceof GetSeriesRequest ? RANK : kind;
+    return forSize(bytes);
   }
 
   private static boolean isCached(Message request) {

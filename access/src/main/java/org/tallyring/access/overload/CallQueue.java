@@ -192,16 +192,6 @@ final class CallQueue {
     return call.state;
   }
 
-  /** Rejects a patient call if {@link #add} would, and returns whether so. */
-  boolean tryReject(String namespace, CallClass kind) {
-    Flow flow = flows.get(new FlowKey(namespace, kind, /* patient= */ true));
-    if (flow == null || !isFull(flow)) {
-      return false;
-    }
-    flow.rejectedAt = now;
-    return true;
-  }
-
   private boolean isFull(Flow flow) {
     return shed.contains(flow) && flow.waiting.size() >= maxWaiting(flow);
   }

@@ -2,10 +2,7 @@ package org.tallyring.access.overload;
 
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import com.google.protobuf.MessageLite;
-import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -13,7 +10,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -22,12 +18,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.RequestNamespaces;
-import org.tallyring.proto.call.DirectMethods.Handler;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.LoadShedding;
 
 /**
@@ -57,38 +49,24 @@ public final class Entrance {
   private final AdmissionControl control;
   private final MeterRegistry registry;
   private final String server;
-  private final Supplier<@Nullable Deadline> deadlines;
 
   /** Callers choose the names, so only those that exist may reach the metrics and the log. */
   private final AsyncLoadingCache<String, String> reportedNames;
 
   private final Map<String, Counter> rejected = new ConcurrentHashMap<>();
 
-  /** Creates the entrance of a server whose calls have their deadlines in gRPC's context. */
-  public Entrance(
-      AdmissionControl control,
-      MeterRegistry registry,
-      String server,
-      Function<String, CompletableFuture<?>> namespaces) {
-    this(control, registry, server, namespaces, () -> Context.current().getDeadline());
-  }
-
   /**
    * Registers the meters.
    *
    * @param server the value of the {@code server} tag
    * @param namespaces looks up a namespace, and fails if it does not exist
-   * @param deadlines returns the deadline of the call that the current thread handles, if it has
-   *     one
    */
   public Entrance(
       AdmissionControl control,
       MeterRegistry registry,
       String server,
-      Function<String, CompletableFuture<?>> namespaces,
-      Supplier<@Nullable Deadline> deadlines) {
+      Function<String, CompletableFuture<?>> namespaces) {
     this.control = control;
-    this.deadlines = deadlines;
     this.registry = registry;
     this.server = server;
     reportedNames =
@@ -116,11 +94,13 @@ public final class Entrance {
   /**
    * Starts or rejects a call, now or later.
    *
+   * @param deadline the deadline that the caller has declared, if any
    * @param executor runs a decision that is made later
    */
   public Exit enter(
       String namespace,
       CallClass kind,
+      @Nullable Deadline deadline,
       Executor executor,
       Runnable start,
       Consumer<StatusRuntimeException> reject) {
@@ -132,7 +112,6 @@ public final class Entrance {
             reject.accept(rejection(namespace));
           }
         };
-    Deadline deadline = deadlines.get();
     CallQueue.Call call =
         new CallQueue.Call(
             namespace,
@@ -149,57 +128,20 @@ public final class Entrance {
     return left -> control.end(call, left);
   }
 
-  /** Rejects a call without a deadline if {@link #enter} would at once. Otherwise returns null. */
-  public @Nullable StatusRuntimeException tryReject(String namespace, CallClass kind) {
-    return control.tryReject(namespace, kind) ? rejection(namespace) : null;
+  /** Whether a call has waited in its socket for longer than it should take in all. */
+  public static boolean isLate(Deadline deadline, long unreadNanos) {
+    return TimeUnit.NANOSECONDS.toMillis(unreadNanos)
+        > ConcurrencyLimit.targetOf(deadline.timeRemaining(TimeUnit.MILLISECONDS));
   }
 
-  /**
-   * Admits each read of a round separately, because a round can mix namespaces.
-   *
-   * @param executors chooses, on the thread of the round, where a read starts after a wait
-   */
-  public <Q extends MessageLite, R> Handler<Q, R> guard(
-      MethodDescriptor<Q, R> method, Supplier<Executor> executors, Handler<Q, R> handler) {
-    return (request, deadline, cancelled) -> {
-      CompletableFuture<R> result = new CompletableFuture<>();
-      Runnable start =
-          () -> {
-            if (!result.isDone()) {
-              Tasks.run(
-                  () -> relay(handler.start(request, deadline, cancelled), result),
-                  result::completeExceptionally);
-            }
-          };
-      Exit exit =
-          enter(
-              RequestNamespaces.of(request),
-              Objects.requireNonNull(CallClass.of(method, request)),
-              Context.current().fixedContextExecutor(executors.get()),
-              start,
-              result::completeExceptionally);
-      var _ = result.whenComplete((response, failure) -> exit.end(result.isCancelled()));
-      return result;
-    };
-  }
-
-  private static <R> void relay(CompletableFuture<R> read, CompletableFuture<R> result) {
-    var _ = read.thenApply(result::complete).exceptionally(result::completeExceptionally);
-    var unusedCancellation = result.whenComplete((response, failure) -> read.cancel(false));
-  }
-
-  /** Counts the rejection of a call whose namespace is not known, and returns its error. */
-  public StatusRuntimeException rejectUnread() {
+  /** Counts the rejection of a call whose namespace is not known. */
+  public void countUnread() {
     countRejection(OTHER);
-    return anyRejection();
   }
 
-  private StatusRuntimeException rejection(String namespace) {
+  /** Counts the rejection of a call, and returns its error. */
+  public StatusRuntimeException rejection(String namespace) {
     var _ = reportedNames.get(namespace).thenAccept(this::countRejection);
-    return anyRejection();
-  }
-
-  private static StatusRuntimeException anyRejection() {
     return REJECTIONS.get(ThreadLocalRandom.current().nextInt(REJECTIONS.size()));
   }
 

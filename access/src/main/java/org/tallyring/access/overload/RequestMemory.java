@@ -103,10 +103,14 @@ public final class RequestMemory {
 
   /** Moves the charge to a tenant. Fails as {@link #add} does. */
   public synchronized void assignTo(String owner) {
-    long held = bytes;
+    set(owner, bytes);
+  }
+
+  /** Replaces the charge. Fails as {@link #add} does. */
+  public synchronized void set(String owner, long total) {
     clear();
     tenant = owner;
-    add(held);
+    add(total);
   }
 
   /**

@@ -7,23 +7,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.QueryRequest;
-import org.tallyring.proto.v1.QueryServiceGrpc;
-import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.Window;
 
 final class CallClassTest {
   @ParameterizedTest
   @CsvSource({
-    "GetTopK, /v1/namespaces/a/metrics/b/top-k, TOP",
-    "GetTopK, /top-k?window=hour&k=5, TOP",
-    "GetTopK, /top-k?k=5&last=24h, SCAN",
-    "GetTopK, /top-k?window=day&at=2026-01-01T00:00:00Z, SCAN",
-    "Query, /v1/namespaces/a/query, SCAN",
-    "Query, /v1/namespaces/a/query?format=csv, EXPORT",
-    "ListRanking, /v1/namespaces/a/metrics/b/ranking, EXPORT"
+    "TOP, '', 0, TOP",
+    "TOP, window=hour&k=5, 0, TOP",
+    "TOP, k=5&last=24h, 0, SCAN",
+    "TOP, window=day&at=2026-01-01T00:00:00Z, 0, SCAN",
+    "SCAN, '', 100, SCAN",
+    "SCAN, format=csv, 100, EXPORT",
+    "EXPORT, '', 0, EXPORT",
+    "BATCH, '', 1024, SINGLE",
+    "BATCH, '', 1025, BATCH",
+    "BATCH, returning=count, 16384, SINGLE",
+    "BATCH, returning=count, 16385, BATCH"
   })
-  void classifiesRestQueries(String method, String target, CallClass expected) {
-    assertThat(CallClass.of(method, target, -1)).isEqualTo(expected);
+  void classifiesRestRequests(CallClass ofRoute, String query, long bytes, CallClass expected) {
+    assertThat(ofRoute.forRequest(query, bytes)).isEqualTo(expected);
   }
 
   @Test
@@ -32,16 +34,12 @@ final class CallClassTest {
     top.getWindowBuilder().setWindow(Window.WINDOW_HOUR);
     QueryRequest.Builder query =
         QueryRequest.newBuilder().setWindow(top.getWindow()).setRankKeys(true);
-    assertThat(CallClass.of(TopKServiceGrpc.getGetTopKMethod(), top.build()))
-        .isEqualTo(CallClass.TOP);
-    assertThat(CallClass.of(QueryServiceGrpc.getQueryMethod(), query.build()))
-        .isEqualTo(CallClass.TOP);
+    assertThat(CallClass.TOP.forMessage(top.build(), 0)).isEqualTo(CallClass.TOP);
+    assertThat(CallClass.SCAN.forMessage(query.build(), 0)).isEqualTo(CallClass.TOP);
 
     top.getWindowBuilder().setSealed(true);
     query.addBy("country");
-    assertThat(CallClass.of(TopKServiceGrpc.getGetTopKMethod(), top.build()))
-        .isEqualTo(CallClass.SCAN);
-    assertThat(CallClass.of(QueryServiceGrpc.getQueryMethod(), query.build()))
-        .isEqualTo(CallClass.SCAN);
+    assertThat(CallClass.TOP.forMessage(top.build(), 0)).isEqualTo(CallClass.SCAN);
+    assertThat(CallClass.SCAN.forMessage(query.build(), 0)).isEqualTo(CallClass.SCAN);
   }
 }

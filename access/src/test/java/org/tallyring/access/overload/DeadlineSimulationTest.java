@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -69,12 +68,13 @@ final class DeadlineSimulationTest {
     }
 
     void enter() {
-      deadline =
+      Deadline deadline =
           declared ? Deadline.after(timeoutMillis, TimeUnit.MILLISECONDS, stoppedClock) : null;
       exit =
           entrance.enter(
               namespace,
               CallClass.SINGLE,
+              deadline,
               task -> work(0, task),
               () -> at(Math.max(now, random.nextInt(3) == 0 ? failoverEnd : 0), () -> step(STEPS)),
               rejection -> finish(Outcome.REJECTED));
@@ -133,17 +133,11 @@ final class DeadlineSimulationTest {
   private long commitCost;
 
   private final List<Request> uncommitted = new ArrayList<>();
-  private @Nullable Deadline deadline;
   private final AdmissionControl control =
       new AdmissionControl(
           () -> 1_000 * now, (task, delay) -> at(now + delay.toNanos() / 1_000, task));
   private final Entrance entrance =
-      new Entrance(
-          control,
-          new SimpleMeterRegistry(),
-          "test",
-          CompletableFuture::completedFuture,
-          () -> deadline);
+      new Entrance(control, new SimpleMeterRegistry(), "test", CompletableFuture::completedFuture);
 
   private void at(long time, Runnable action) {
     events.add(new Event(time, eventCount++, action));

@@ -243,7 +243,7 @@ public final class ClusterScans {
           calls.to(address, ScanServiceGrpc.getScanMethod(), sent, TIMEOUT);
       if (!call.isDone()) {
         var _ = abandoned.runAfterEither(rejection, () -> call.cancel(false));
-        if (!calls.inProcessAddresses().contains(address)) {
+        if (!calls.isInProcess(address)) {
           probeLater(address, new WeakReference<>(call));
         }
       }

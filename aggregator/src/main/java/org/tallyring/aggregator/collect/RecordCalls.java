@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.collect;
 
-import com.google.common.collect.Iterables;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.time.Duration;
@@ -79,8 +78,8 @@ public final class RecordCalls {
     if (owner != null && !calls.isSilent(owner)) {
       return owner;
     }
-    return Iterables.find(
-        calls.inProcessAddresses(), topology.addresses()::containsValue, calls.anyAddress());
+    String own = calls.ownAddress();
+    return own != null ? own : calls.anyAddress();
   }
 
   /** Returns the live shards in the order in which to try them. */
@@ -90,8 +89,8 @@ public final class RecordCalls {
     List<String> silent = new ArrayList<>(addresses);
     silent.removeIf(address -> !calls.isSilent(address));
     if (owner == null ? silent.isEmpty() : !silent.contains(owner)) {
-      // Always the same shard of a standalone, so that concurrent requests form one burst.
-      String first = Iterables.find(calls.inProcessAddresses(), addresses::contains, owner);
+      String own = calls.ownAddress();
+      String first = own != null ? own : owner;
       if (addresses.remove(first)) {
         addresses.add(0, first);
       }

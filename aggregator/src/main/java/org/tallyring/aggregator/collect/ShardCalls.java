@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.collect;
 
+import com.google.common.collect.Iterables;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
@@ -95,8 +96,17 @@ public final class ShardCalls {
     });
   }
 
-  Set<String> inProcessAddresses() {
-    return inProcessShards.keySet();
+  boolean isInProcess(String address) {
+    return inProcessShards.containsKey(address);
+  }
+
+  /**
+   * The address of a live shard in this process; null if there is none. In a standalone it is
+   * always the same one, so that concurrent writes form one burst.
+   */
+  public @Nullable String ownAddress() {
+    return Iterables.find(
+        inProcessShards.keySet(), cluster.topology().addresses()::containsValue, null);
   }
 
   /** Whether a call may be retried on another shard. */
@@ -225,7 +235,7 @@ public final class ShardCalls {
   }
 
   boolean isSilent(String address) {
-    return silentAddresses.contains(address) && !inProcessShards.containsKey(address);
+    return silentAddresses.contains(address) && !isInProcess(address);
   }
 
   /**

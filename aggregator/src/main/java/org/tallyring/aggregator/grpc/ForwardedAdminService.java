@@ -2,17 +2,17 @@ package org.tallyring.aggregator.grpc;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.grpc.BindableService;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.ServerCalls;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Call;
+import org.tallyring.access.MethodTable;
+import org.tallyring.access.MethodTable.Handler;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -37,14 +37,14 @@ import org.tallyring.proto.v1.RestoreSnapshotResponse;
  *   <li>A stream is proxied to one shard, without a timeout.
  * </ul>
  */
-public final class ForwardedAdminService implements BindableService {
+public final class ForwardedAdminService {
 
   private final Cluster cluster;
   private final ShardCalls calls;
   private final DefinitionChanges changes;
 
   /** The unary methods that need more than their declaration implies. */
-  private final Map<MethodDescriptor<?, ?>, Function<?, ?>> overrides = new HashMap<>();
+  private final Map<MethodDescriptor<?, ?>, Handler<?, ?>> overrides = new HashMap<>();
 
   public ForwardedAdminService(
       Cluster cluster, ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
@@ -53,51 +53,51 @@ public final class ForwardedAdminService implements BindableService {
     this.changes = changes;
     override(
         AdminServiceGrpc.getGetStatusMethod(),
-        request -> StatusCall.start(calls, cluster.topology().topology().getCluster()));
+        (call, request) -> StatusCall.start(calls, cluster.topology().topology().getCluster()));
     override(
         AdminServiceGrpc.getDeleteNamespaceMethod(),
-        request -> changes.delete(request, UnaryReply.timeout()));
+        (call, request) -> changes.delete(request, call.timeout()));
     override(
         AdminServiceGrpc.getGetNamespaceUseMethod(),
-        request ->
-            forward(AdminServiceGrpc.getGetNamespaceUseMethod(), request)
+        (call, request) ->
+            forward(call, AdminServiceGrpc.getGetNamespaceUseMethod(), request)
                 .thenApply(used -> watches.added(request.getNamespace(), used)));
   }
 
-  private <Q, R> void override(
-      MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<R>> call) {
-    overrides.put(method, call);
+  private <Q, R> void override(MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+    overrides.put(method, handler);
   }
 
-  /** Makes a unary call, with the timeout of the current request. */
+  /** Makes a unary call, on behalf of a call and within its timeout. */
   @SuppressWarnings("unchecked") // An override is stored under the method whose types it has.
-  public <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
-    var override = (Function<Q, CompletableFuture<R>>) overrides.get(method);
-    return override == null ? forward(method, request) : override.apply(request);
+  public <Q, R> CompletableFuture<R> call(Call call, MethodDescriptor<Q, R> method, Q request) {
+    var override = (Handler<Q, R>) overrides.get(method);
+    return call.carry(
+        () -> override == null ? forward(call, method, request) : override.handle(call, request));
   }
 
   /** Makes a server-streaming call without a timeout, and returns its last message. */
-  public <Q, R> CompletableFuture<R> callForLast(MethodDescriptor<Q, R> method, Q request) {
-    return calls
-        .toAnyForLast(method, request)
+  public <Q, R> CompletableFuture<R> callForLast(
+      Call call, MethodDescriptor<Q, R> method, Q request) {
+    return call.carry(() -> calls.toAnyForLast(method, request))
         .thenApply(last -> {
           evictIfRestored(last);
           return last;
         });
   }
 
-  private <Q, R> CompletableFuture<R> forward(MethodDescriptor<Q, R> method, Q request) {
+  private <Q, R> CompletableFuture<R> forward(Call call, MethodDescriptor<Q, R> method, Q request) {
     FieldDescriptor stored = storedDefinition(method);
     if (stored == null) {
       Retry repeat = method.isIdempotent() ? Retry.SAFE : Retry.UNSAFE;
-      return calls.toAny(method, request, UnaryReply.timeout(), repeat);
+      return calls.toAny(method, request, call.timeout(), repeat);
     }
     return changes.change(
         method,
         request,
         isDryRun((Message) request),
         response -> (NamespaceDefinition) ((Message) response).getField(stored),
-        UnaryReply.timeout());
+        call.timeout());
   }
 
   /**
@@ -131,28 +131,27 @@ public final class ForwardedAdminService implements BindableService {
     }
   }
 
-  @Override
-  public ServerServiceDefinition bindService() {
-    var service = ServerServiceDefinition.builder(AdminServiceGrpc.getServiceDescriptor());
-    AdminServiceGrpc.getServiceDescriptor().getMethods().forEach(method -> bind(service, method));
-    return service.build();
+  public void addTo(MethodTable table) {
+    ServiceDescriptor service = AdminServiceGrpc.getServiceDescriptor();
+    table.declare(service);
+    service.getMethods().forEach(method -> add(table, method));
   }
 
-  private <Q, R> void bind(ServerServiceDefinition.Builder service, MethodDescriptor<Q, R> method) {
-    ServerCallHandler<Q, R> handler =
-        switch (method.getType()) {
-          case UNARY ->
-              ServerCalls.asyncUnaryCall(
-                  (request, observer) -> UnaryReply.of(call(method, request), observer));
-          case SERVER_STREAMING ->
+  private <Q, R> void add(MethodTable table, MethodDescriptor<Q, R> method) {
+    switch (method.getType()) {
+      case UNARY -> table.add(method, (call, request) -> call(call, method, request));
+      case SERVER_STREAMING ->
+          table.addStream(
+              method,
               ServerCalls.asyncServerStreamingCall((request, observer) ->
                   new ForwardedStream<>(cluster, calls, method, observer, this::evictIfRestored)
-                      .start(request));
-          default ->
+                      .start(request)));
+      default ->
+          table.addStream(
+              method,
               ServerCalls.asyncBidiStreamingCall(observer ->
                   new ForwardedStream<>(cluster, calls, method, observer, response -> {})
-                      .startBidirectional(first -> calls.anyAddress()));
-        };
-    service.addMethod(method, handler);
+                      .startBidirectional(first -> calls.anyAddress())));
+    }
   }
 }

@@ -1,10 +1,11 @@
 package org.tallyring.aggregator.grpc;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Call;
+import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -18,8 +19,6 @@ import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.GetSeriesResponse;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
-import org.tallyring.proto.v1.RecordRequest;
-import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
@@ -39,9 +38,15 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
     this.writes = writes;
   }
 
-  @Override
-  public void record(RecordRequest request, StreamObserver<RecordResponse> observer) {
-    UnaryReply.of(writes.record(request, UnaryReply.timeout()), observer);
+  public void addTo(MethodTable table) {
+    table
+        .add(bindService())
+        .add(
+            CounterServiceGrpc.getRecordMethod(),
+            (call, request) -> writes.record(request, call.timeout()))
+        .add(CounterServiceGrpc.getGetCountsMethod(), this::counts)
+        .add(CounterServiceGrpc.getGetSeriesMethod(), this::series)
+        .add(CounterServiceGrpc.getGetSourcePositionsMethod(), this::sourcePositions);
   }
 
   private @Nullable String ownerAddress(String namespace, ByteString key) {
@@ -50,59 +55,38 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
         .ownerAddress(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, key.toByteArray());
   }
 
-  @Override
-  public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> observer) {
-    try {
-      UnaryReply.of(counts(request), observer);
-    } catch (StatusRuntimeException invalid) {
-      observer.onError(invalid);
-    }
-  }
-
-  /** Serves GetCounts. Must run on the thread that handles the call. */
-  public CompletableFuture<GetCountsResponse> counts(GetCountsRequest request) {
+  /** Serves GetCounts. */
+  public CompletableFuture<GetCountsResponse> counts(Call call, GetCountsRequest request) {
     QueryTimes.check(request.getWindow());
     return calls.toAny(
         CounterServiceGrpc.getGetCountsMethod(),
         request,
-        UnaryReply.timeout(),
+        call.timeout(),
         Retry.SAFE,
         request.getKeysCount() == 1
             ? ownerAddress(request.getNamespace(), request.getKeys(0))
-            : null);
+            : calls.ownAddress());
   }
 
-  @Override
-  public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
-    try {
-      QueryTimes.checkStart("start_time", request.hasStartTime(), request.getStartTime());
-      QueryTimes.check("end_time", request.hasEndTime(), request.getEndTime());
-    } catch (StatusRuntimeException invalid) {
-      observer.onError(invalid);
-      return;
-    }
-    UnaryReply.of(
-        calls.toAny(
-            CounterServiceGrpc.getGetSeriesMethod(),
-            request,
-            UnaryReply.timeout(),
-            Retry.SAFE,
-            ownerAddress(request.getNamespace(), request.getKey())),
-        observer);
+  private CompletableFuture<GetSeriesResponse> series(Call call, GetSeriesRequest request) {
+    QueryTimes.checkStart("start_time", request.hasStartTime(), request.getStartTime());
+    QueryTimes.check("end_time", request.hasEndTime(), request.getEndTime());
+    return calls.toAny(
+        CounterServiceGrpc.getGetSeriesMethod(),
+        request,
+        call.timeout(),
+        Retry.SAFE,
+        ownerAddress(request.getNamespace(), request.getKey()));
   }
 
-  @Override
-  public void getSourcePositions(
-      GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> observer) {
-    UnaryReply.of(
-        calls.toAny(
-            CounterServiceGrpc.getGetSourcePositionsMethod(),
-            // This flag would restrict the result to the ranges of an arbitrary shard.
-            request.toBuilder().clearLocalOnly().build(),
-            UnaryReply.timeout(),
-            Retry.SAFE,
-            null),
-        observer);
+  private CompletableFuture<GetSourcePositionsResponse> sourcePositions(
+      Call call, GetSourcePositionsRequest request) {
+    return calls.toAny(
+        CounterServiceGrpc.getGetSourcePositionsMethod(),
+        // This flag would restrict the result to the ranges of an arbitrary shard.
+        request.toBuilder().clearLocalOnly().build(),
+        call.timeout(),
+        Retry.SAFE);
   }
 
   @Override

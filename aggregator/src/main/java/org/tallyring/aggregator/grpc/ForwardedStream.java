@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.grpc;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
@@ -12,7 +11,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.error.Errors;
@@ -39,7 +37,6 @@ final class ForwardedStream<Q, R> {
   private final MethodDescriptor<Q, R> method;
   private final ServerCallStreamObserver<R> producer;
   private final Consumer<R> inspector;
-  private final RequestMemory memory;
   private final Object lock = new Object();
   private @Nullable ClientCallStreamObserver<Q> shard;
   // Whether a message was requested from that side and has not arrived yet.
@@ -62,12 +59,6 @@ final class ForwardedStream<Q, R> {
     producer.disableAutoRequest();
     producer.setOnReadyHandler(this::requestFromShard);
     producer.setOnCancelHandler(this::onProducerDisconnect);
-    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    memory = RequestCharges.of(context);
-    if (context != null) {
-      // A stream stays open as long as its caller does.
-      context.clearRequestTimeout();
-    }
   }
 
   /** Starts a server-streaming call, whose only request was already received. */
@@ -113,7 +104,6 @@ final class ForwardedStream<Q, R> {
     synchronized (lock) {
       if (shard != null && shard.isReady() && !awaitingProducer && !ended) {
         awaitingProducer = true;
-        memory.clear();
         producer.request(1);
       }
     }

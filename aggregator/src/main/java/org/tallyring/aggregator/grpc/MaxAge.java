@@ -1,9 +1,8 @@
 package org.tallyring.aggregator.grpc;
 
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import org.tallyring.access.Call;
 
 /**
  * Tells a client for how long a response cannot change. HTTP's own {@code max-age} counts seconds,
@@ -13,15 +12,11 @@ public final class MaxAge {
 
   private MaxAge() {}
 
-  /** Returns what sets the header of the current request, given nanoseconds. */
-  public static LongConsumer header() {
-    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    return nanos -> {
-      if (context != null) {
-        context.setAdditionalResponseHeader(
-            HttpHeaderNames.CACHE_CONTROL,
-            "no-cache, max-age-ms=" + TimeUnit.NANOSECONDS.toMillis(nanos));
-      }
-    };
+  /** Returns what sets the header of a call, given nanoseconds. */
+  public static LongConsumer of(Call call) {
+    return nanos ->
+        call.transport()
+            .setHeader(
+                "cache-control", "no-cache, max-age-ms=" + TimeUnit.NANOSECONDS.toMillis(nanos));
   }
 }

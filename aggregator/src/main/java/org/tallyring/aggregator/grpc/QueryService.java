@@ -2,6 +2,7 @@ package org.tallyring.aggregator.grpc;
 
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
+import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
@@ -14,18 +15,23 @@ public final class QueryService extends QueryServiceGrpc.QueryServiceImplBase {
 
   private final Queries queries;
   private final QueryWatches watches;
-  private final CollectedResponses<Object, QueryResponse> collected;
+  private final CollectedResponses<QueryRequest, QueryResponse> collected;
 
-  public QueryService(
-      Queries queries, QueryWatches watches, CollectedResponses<Object, QueryResponse> collected) {
-    this.collected = collected;
+  public QueryService(Queries queries, QueryWatches watches) {
+    collected = new CollectedResponses<>(queries);
     this.queries = queries;
     this.watches = watches;
   }
 
-  @Override
-  public void query(QueryRequest request, StreamObserver<QueryResponse> call) {
-    UnaryReply.of(collected, request, () -> request, Function.identity(), call);
+  public void addTo(MethodTable table) {
+    table
+        .add(bindService())
+        .add(
+            QueryServiceGrpc.getQueryMethod(),
+            (call, request) -> collected.find(request, MaxAge.of(call)),
+            (call, request) ->
+                collected.run(
+                    request, request, call.timeout(), MaxAge.of(call), Function.identity()));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.grpc;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.TimeUnit;
@@ -54,10 +53,6 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
       QueryRequest request,
       StreamObserver<R> call,
       BiFunction<QueryResponse, Boolean, R> message) {
-    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    if (context != null) {
-      context.clearRequestTimeout();
-    }
     ResultWatch<R> watch =
         new ResultWatch<>(watches, request, (ServerCallStreamObserver<R>) call, message);
     if (RequestChecks.isPaged(request)) {

@@ -4,8 +4,8 @@ import com.google.common.collect.Lists;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import org.tallyring.access.Call;
+import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
@@ -22,7 +22,6 @@ import org.tallyring.proto.v1.GetTrendingResponse;
 import org.tallyring.proto.v1.ListRankingRequest;
 import org.tallyring.proto.v1.ListRankingResponse;
 import org.tallyring.proto.v1.QueryRequest;
-import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.Trend;
 import org.tallyring.proto.v1.WatchTopKResponse;
@@ -38,24 +37,27 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
   private final Queries queries;
   private final QueryWatches watches;
   private final TopKResponses responses = new TopKResponses();
-  private final CollectedResponses<Object, GetTopKResponse> collected;
+  private final CollectedResponses<GetTopKRequest, GetTopKResponse> collected;
 
-  public TopKService(
-      Queries queries,
-      QueryWatches watches,
-      CollectedResponses<Object, GetTopKResponse> collected) {
-    this.collected = collected;
+  public TopKService(Queries queries, QueryWatches watches) {
+    collected = new CollectedResponses<>(queries);
     this.queries = queries;
     this.watches = watches;
   }
 
-  @Override
-  public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> call) {
-    try {
-      UnaryReply.of(collected, request, () -> top(request).build(), responses::top, call);
-    } catch (StatusRuntimeException invalid) {
-      call.onError(invalid);
-    }
+  public void addTo(MethodTable table) {
+    table
+        .add(bindService())
+        .add(
+            TopKServiceGrpc.getGetTopKMethod(),
+            (call, request) -> collected.find(request, MaxAge.of(call)),
+            (call, request) ->
+                collected.run(
+                    request, top(request).build(), call.timeout(), MaxAge.of(call), responses::top))
+        .add(TopKServiceGrpc.getGetRankMethod(), this::rank)
+        .add(TopKServiceGrpc.getListRankingMethod(), this::ranking)
+        .add(TopKServiceGrpc.getGetTrendingMethod(), this::trending)
+        .add(TopKServiceGrpc.getGetBreakdownMethod(), this::breakdown);
   }
 
   @Override
@@ -91,21 +93,12 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
     return query;
   }
 
-  @Override
-  public void getRank(GetRankRequest request, StreamObserver<GetRankResponse> call) {
-    try {
-      UnaryReply.of(rank(request), call);
-    } catch (StatusRuntimeException invalid) {
-      call.onError(invalid);
-    }
-  }
-
   /**
    * Serves GetRank.
    *
    * @throws StatusRuntimeException if the key or the window is invalid
    */
-  public CompletableFuture<GetRankResponse> rank(GetRankRequest request) {
+  public CompletableFuture<GetRankResponse> rank(Call call, GetRankRequest request) {
     RequestChecks.checkKey("key", request.getKey());
     return queries.run(
         query(
@@ -118,30 +111,26 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
             .setComparePrevious(request.getComparePrevious())
             .setCompareValue(request.getCompareValue())
             .build(),
-        UnaryReply.timeout(),
+        call.timeout(),
         result -> TopKResponses.rank(request, result));
   }
 
-  @Override
-  public void listRanking(ListRankingRequest request, StreamObserver<ListRankingResponse> call) {
-    reply(
-        () ->
-            query(
-                    request.getNamespace(),
-                    request.getMetric(),
-                    request.getWindow(),
-                    request.getAllowPartial() && !request.getRequireComplete())
-                .setPageSize(
-                    request.hasPageSize()
-                        ? request.getPageSize()
-                        : QueryValidator.DEFAULT_PAGE_SIZE)
-                .setPageToken(request.getPageToken()),
-        TopKResponses::page,
-        call);
+  private CompletableFuture<ListRankingResponse> ranking(Call call, ListRankingRequest request) {
+    return queries.run(
+        query(
+                request.getNamespace(),
+                request.getMetric(),
+                request.getWindow(),
+                request.getAllowPartial() && !request.getRequireComplete())
+            .setPageSize(
+                request.hasPageSize() ? request.getPageSize() : QueryValidator.DEFAULT_PAGE_SIZE)
+            .setPageToken(request.getPageToken())
+            .build(),
+        call.timeout(),
+        TopKResponses::page);
   }
 
-  @Override
-  public void getTrending(GetTrendingRequest request, StreamObserver<GetTrendingResponse> call) {
+  private CompletableFuture<GetTrendingResponse> trending(Call call, GetTrendingRequest request) {
     QueryRequest.Builder query =
         QueryRequest.newBuilder()
             .setNamespace(request.getNamespace())
@@ -157,28 +146,26 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
     if (request.hasBaselineHours()) {
       trend.setBaselineHours(request.getBaselineHours());
     }
-    reply(() -> query, TopKResponses::trending, call);
+    return queries.run(query.build(), call.timeout(), TopKResponses::trending);
   }
 
-  @Override
-  public void getBreakdown(GetBreakdownRequest request, StreamObserver<GetBreakdownResponse> call) {
-    reply(
-        () -> {
-          QueryRequest.Builder query =
-              query(
-                      request.getNamespace(),
-                      request.getMetric(),
-                      request.getWindow(),
-                      request.getAllowPartial() && !request.getRequireComplete())
-                  .addAllWhere(FilterText.of(request.getLabelsMap()))
-                  .setK(request.hasK() ? request.getK() : QueryValidator.DEFAULT_K);
-          if (!request.getBy().isEmpty()) {
-            query.addBy(request.getBy());
-          }
-          return request.getKey().isEmpty() ? query : query.addKeys(request.getKey());
-        },
-        TopKResponses::breakdown,
-        call);
+  private CompletableFuture<GetBreakdownResponse> breakdown(
+      Call call, GetBreakdownRequest request) {
+    QueryRequest.Builder query =
+        query(
+                request.getNamespace(),
+                request.getMetric(),
+                request.getWindow(),
+                request.getAllowPartial() && !request.getRequireComplete())
+            .addAllWhere(FilterText.of(request.getLabelsMap()))
+            .setK(request.hasK() ? request.getK() : QueryValidator.DEFAULT_K);
+    if (!request.getBy().isEmpty()) {
+      query.addBy(request.getBy());
+    }
+    if (!request.getKey().isEmpty()) {
+      query.addKeys(request.getKey());
+    }
+    return queries.run(query.build(), call.timeout(), TopKResponses::breakdown);
   }
 
   /** Unlike a query, these calls reject a moment without a window. */
@@ -192,16 +179,5 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
         .setMetric(metric)
         .setWindow(window)
         .setAllowPartial(allowPartial);
-  }
-
-  private <R> void reply(
-      Supplier<QueryRequest.Builder> query,
-      Function<QueryResponse, R> response,
-      StreamObserver<R> call) {
-    try {
-      UnaryReply.of(queries.run(query.get().build(), UnaryReply.timeout(), response), call);
-    } catch (StatusRuntimeException invalid) {
-      call.onError(invalid);
-    }
   }
 }

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.grpc;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -37,11 +36,6 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
   @Override
   public void watchTopology(
       WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> observer) {
-    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
-    if (context != null) {
-      // A watch lasts until the subscriber cancels it.
-      context.clearRequestTimeout();
-    }
     new Watcher((ServerCallStreamObserver<WatchTopologyResponse>) observer).begin();
   }
 

@@ -37,12 +37,6 @@ public final class CollectedResponses<K, R> {
     this.queries = queries;
   }
 
-  /** Whether {@link #find} would return a response now. */
-  public boolean has(K request) {
-    Kept<R> found = kept.policy().getIfPresentQuietly(request);
-    return found != null && found.maxAge().getAsLong() >= 0;
-  }
-
   /**
    * Returns the response to a request; null if its query must run.
    *

@@ -1,74 +1,43 @@
 package org.tallyring.aggregator.server;
 
-import static java.util.Objects.requireNonNull;
-
-import com.google.common.collect.ImmutableMap;
-import com.linecorp.armeria.common.CommonPools;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.metric.NoopMeterRegistry;
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.ServerBuilder;
-import com.linecorp.armeria.server.ServerConfig;
-import com.linecorp.armeria.server.grpc.GrpcHealthCheckService;
-import com.linecorp.armeria.server.grpc.GrpcHealthCheckServiceBuilder;
-import com.linecorp.armeria.server.grpc.GrpcService;
-import com.linecorp.armeria.server.healthcheck.SettableHealthChecker;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
-import io.netty.channel.ChannelOption;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
-import java.io.IOException;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.protobuf.services.HealthStatusManager;
+import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.AuthInterceptor;
-import org.tallyring.access.CallLimitInterceptor;
-import org.tallyring.access.DeniedCallInterceptor;
-import org.tallyring.access.DeniedCallLog;
+import org.tallyring.access.Gate;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
+import org.tallyring.access.MethodTable;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.aggregator.grpc.GrpcErrors;
-import org.tallyring.aggregator.grpc.OpenStreams;
-import org.tallyring.aggregator.web.http.EarlyRejections;
-import org.tallyring.aggregator.web.http.ProtocolSetup;
-import org.tallyring.aggregator.web.http.StreamedRequests;
+import org.tallyring.aggregator.port.PublicPort;
+import org.tallyring.aggregator.web.ProcessHealth;
+import org.tallyring.aggregator.web.http.AllowedOrigins;
+import org.tallyring.aggregator.web.http.RestApi;
 import org.tallyring.proto.call.DirectMethods;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.QueryServiceGrpc;
-import org.tallyring.proto.v1.TopKServiceGrpc;
-import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /*
  * Startup: discovery starts first, and runs concurrently with the slower construction of the HTTP
  * server. The server listens before the cluster is known, and returns UNAVAILABLE (503 from
  * /healthz) until then.
  *
- * Threading: nothing blocks, so everything runs on the Armeria and gRPC event loops and on one
- * timer loop. Armeria's blocking executor, which only Armeria uses, gets 4 threads instead of 200.
- *
- * Shutdown: after closing the ports and connections, Armeria waits for Netty's 2 s quiet period on
- * the acceptor loop. close() does not wait for that, and returns when the ports are closed.
+ * Threading: nothing blocks, so everything runs on the event loops of the port and of gRPC, and on
+ * one timer loop.
  */
 
 /**
@@ -77,36 +46,20 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
  */
 public final class AggregatorServer implements AutoCloseable {
 
-  /** The maximum size of a gRPC request message. */
-  static final int MAX_MESSAGE_BYTES = 4 << 20;
-
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(10);
-
   /** How long a load balancer has to stop routing to a server whose readiness fails. */
   private static final Duration DEREGISTRATION_DELAY = Duration.ofSeconds(3);
 
   /** How long a shutdown waits for calls in flight; equals the timeout of a unary call. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
-  /** An HTTP/2 connection is closed if it does not reply to a ping within another interval. */
-  private static final Duration PING_INTERVAL = Duration.ofSeconds(15);
-
-  /**
-   * A request fails if a load balancer sends it on a connection that the server is closing. AWS's
-   * reuses idle connections for 60 s, and Google Cloud's for 600 s.
-   */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(620);
-
-  private static final String NOT_READY =
-      "{\"status\":\"not_serving\",\"cause\":\"the node is starting, stopping or repairing replicas\"}";
-
   private static final Logger logger = LoggerFactory.getLogger(AggregatorServer.class);
 
   private final AggregatorServices services;
-  private final SettableHealthChecker health;
-  private final GracefulShutdown shutdown;
-  private final Server server;
+  private final HealthStatusManager health = new HealthStatusManager();
+  private final Gate gate;
+  private final MethodTable methods;
+  private final RestApi rest;
+  private final PublicPort port;
 
   private AggregatorServer(
       AggregatorConfig config,
@@ -116,113 +69,46 @@ public final class AggregatorServer implements AutoCloseable {
       Supplier<Optional<String>> outage) {
     ServerSecurity security = config.security();
     SecurityMeters.register(config.metrics(), security, config.host());
-    CommonPools.workerGroup().forEach(control::watch);
-    services = AggregatorServices.start(config, control);
-    health = new SettableHealthChecker(false);
-    var _ = services.complete().thenRun(() -> health.setHealthy(true));
-
+    services = new AggregatorServices(config, control);
     ServerLimits limits = config.limits();
     InFlightCalls inFlight = new InFlightCalls(limits.calls());
-    OpenStreams streams = new OpenStreams();
-    shutdown = new GracefulShutdown(streams);
-    DeniedCallLog denials = new DeniedCallLog(security, config.clock());
-    var newConnections = new NewConnections(control.unreadConnections(), control::isShedding);
-    ServerBuilder builder =
-        serverBuilder(new InetSocketAddress(config.host(), config.port()), security)
-            .blockingTaskExecutor(4)
-            .pingInterval(PING_INTERVAL)
-            .idleTimeout(IDLE_TIMEOUT)
-            // One read per turn of the event loop. By default a turn reads up to 1 MiB, or 10,000
-            // calls, which all stay on the heap until its end, and delay the admitted ones.
-            // The first read takes a whole request, because a turn is long during a surge.
-            .childChannelOption(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(4 << 10, 16 << 10, 64 << 10))
-            .disableServerHeader()
-            // Armeria would log rejections with stack traces. The error handlers log the bugs.
-            .unloggedExceptionsReportInterval(Duration.ZERO)
-            // By default, Armeria's meters would go to the global registry.
-            .meterRegistry(NoopMeterRegistry.get())
-            .gracefulShutdownTimeoutMillis(0, 0)
-            .maxNumConnections(limits.maxConnections())
-            // Percent-encoding can triple the length of a 2,048-byte key in a path.
-            .http1MaxInitialLineLength(limits.headerBytes())
-            .http1MaxHeaderSize(limits.headerBytes())
-            .http2MaxHeaderListSize(limits.headerBytes())
-            .http2MaxResetFramesPerWindow(limits.maxResets(), ServerLimits.RESET_WINDOW_SECONDS)
-            // Streams are unbounded. RestLimit bounds the other gRPC calls, with a gRPC status.
-            .maxRequestLength(0)
-            .childChannelPipelineCustomizer(pipeline ->
-                ProtocolSetup.install(
-                    pipeline,
-                    security.certificates() != null,
-                    newConnections.reachedLoop(pipeline.channel()),
-                    new EarlyRejections(services.entrance(), security),
-                    shutdown::track))
-            .service(
-                GrpcService.builder()
-                    .addServices(services.grpcServices())
-                    .addService(healthService())
-                    .addService(ProtoReflectionServiceV1.newInstance())
-                    .jsonMarshallerFactory(LazyJsonMarshaller::new)
-                    .maxRequestMessageLength(MAX_MESSAGE_BYTES)
-                    // The last one runs first.
-                    .intercept(
-                        new ReflectionReadyDeferral(),
-                        services.admission(),
-                        new AuthInterceptor(security.authenticator()),
-                        new DeniedCallInterceptor(denials),
-                        new TransportAttributes(),
-                        new CallLimitInterceptor(inFlight),
-                        shutdown)
-                    .exceptionHandler(new GrpcErrors())
-                    .build(),
-                List.of(StreamedRequests::ofGrpc));
-    services.addRest(builder, inFlight, streams, denials);
+    gate = new Gate(security, inFlight, services.entrance(), config.clock());
+    var address = new InetSocketAddress(config.host(), config.port());
+    port = new PublicPort(address, limits, security.certificates(), control);
+    methods = services.methods();
+    StandardServices.addTo(methods, health);
+    setHealth(ServingStatus.NOT_SERVING);
+    var _ = services.complete().thenRun(() -> setHealth(ServingStatus.SERVING));
+
     // Evaluated once, because it may resolve a host name.
     Optional<String> securityWarning = security.warning(config.host());
     securityWarning.ifPresent(logger::warn);
-    builder.decorator(
-        "/healthz",
-        new HealthWarning(
+    var process =
+        new ProcessHealth(
             () ->
                 joinWarnings(
                     joinWarnings(warning.get(), securityWarning), security.certificateWarning()),
-            () -> security.certificateWarning().isPresent()));
-    builder.decorator(
-        "/readyz",
-        (next, context, request) ->
-            ready.getAsBoolean()
-                ? next.serve(context, request)
-                : HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE, MediaType.JSON_UTF_8, NOT_READY));
-    for (String path : List.of("/healthz", "/readyz")) {
-      builder.decorator(
-          path,
-          (next, context, request) -> {
-            Optional<String> cause = outage.get();
-            return cause.isEmpty()
-                ? next.serve(context, request)
-                : HttpResponse.ofJson(
-                    HttpStatus.SERVICE_UNAVAILABLE,
-                    ImmutableMap.of("status", "not_serving", "cause", cause.get()));
-          });
-    }
-    builder.decorator(shutdown);
-    server = builder.build();
-    LoadMeters.register(config.metrics(), "aggregator", limits, inFlight, server::numConnections);
+            () -> security.certificateWarning().isPresent(),
+            ready,
+            outage,
+            gate.shutdown()::hasBegun);
+    // With TLS, a browser checks the name itself.
+    boolean unprotected = gate.isOpen() && security.certificates() == null && port.isLoopback();
+    rest =
+        new RestApi(
+            gate,
+            services.routes(process),
+            new AllowedOrigins(
+                config.origins(), unprotected ? config.host() : null, !gate.isOpen()));
+    LoadMeters.register(config.metrics(), "aggregator", limits, inFlight, port::connections);
     if (security.isFromFiles()) {
       scheduleReload(security);
     }
   }
 
-  /**
-   * Preloads the classes that dominate startup time. Optional: a process can call it while it does
-   * other work before {@link #start}.
-   */
-  public static void preloadClasses() {
-    // On first use, Armeria builds its JSON marshallers for errors.
-    var unusedGrpc = GrpcService.builder();
-    var unusedServer = Server.builder();
+  private void setHealth(ServingStatus status) {
+    health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
+    methods.services().forEach(service -> health.setStatus(service.getName(), status));
   }
 
   private static Optional<String> joinWarnings(Optional<String> one, Optional<String> other) {
@@ -239,22 +125,6 @@ public final class AggregatorServer implements AutoCloseable {
           security.reload();
         },
         Credentials.READ_EVERY);
-  }
-
-  private static ServerBuilder serverBuilder(InetSocketAddress address, ServerSecurity security) {
-    CertificateFiles certificates = security.certificates();
-    if (certificates == null) {
-      return Server.builder().http(address);
-    }
-    return Server.builder()
-        .https(address)
-        .tls(new KeyManagerFactoryWrapper(requireNonNull(certificates.keyManager())))
-        .tlsCustomizer(context -> {
-          TrustManager accepted = certificates.trustManager();
-          if (accepted != null) {
-            context.trustManager(accepted).clientAuth(ClientAuth.OPTIONAL);
-          }
-        });
   }
 
   /**
@@ -294,9 +164,9 @@ public final class AggregatorServer implements AutoCloseable {
       Supplier<Optional<String>> outage) {
     AggregatorServer aggregator = new AggregatorServer(config, control, warning, ready, outage);
     try {
-      aggregator.server.start().join();
+      aggregator.port.listen(aggregator.gate, aggregator.methods, aggregator.rest);
     } catch (RuntimeException failure) {
-      aggregator.services.close();
+      aggregator.close();
       throw new IllegalStateException(
           "The aggregator cannot listen on "
               + config.host()
@@ -310,11 +180,20 @@ public final class AggregatorServer implements AutoCloseable {
 
   /** Returns the bound port. */
   public int port() {
-    return server.activeLocalPort();
+    return port.port();
   }
 
-  ServerConfig httpConfig() {
-    return server.config();
+  /** The REST routes, such as {@code GET /top-k}. */
+  public Set<String> routes() {
+    return rest.routes().names();
+  }
+
+  List<EventExecutor> eventLoops() {
+    return port.eventLoops();
+  }
+
+  MethodTable methods() {
+    return methods;
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */
@@ -351,18 +230,19 @@ public final class AggregatorServer implements AutoCloseable {
 
   /** The part of {@link #closeGracefully} that precedes {@link #close}. */
   public void drain() {
-    boolean loopback =
-        server.activePorts().keySet().stream()
-            .allMatch(port -> port.getAddress().isLoopbackAddress());
-    health.setHealthy(false);
-    shutdown.begin();
+    health.enterTerminalState();
+    gate.shutdown().begin();
+    port.sendGoAway(DEREGISTRATION_DELAY.plus(DRAIN_TIMEOUT));
     try {
-      if (!loopback) {
+      if (!port.isLoopback()) {
         // A load balancer does not report when it has stopped routing, so there is no event to
         // await.
         Thread.sleep(DEREGISTRATION_DELAY.toMillis());
       }
-      shutdown.rejectNewCalls().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      CompletableFuture<Void> idle = gate.shutdown().rejectNewCalls();
+      // A load balancer may have sent the clients back here.
+      port.sendGoAway(DRAIN_TIMEOUT);
+      idle.get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException timedOut) {
       logger.warn("Calls are still in flight after {} s and will fail", DRAIN_TIMEOUT.toSeconds());
     } catch (InterruptedException interrupted) {
@@ -372,60 +252,10 @@ public final class AggregatorServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops listening and closes all connections; calls in flight fail. Waits at most 1 s for the
-   * port to close.
-   */
+  /** Stops listening and closes all connections; calls in flight fail. */
   @Override
   public void close() {
-    health.setHealthy(false);
-    List<InetSocketAddress> addresses = List.copyOf(server.activePorts().keySet());
-    var _ = server.closeAsync();
-    CompletableFuture<Void> portsClosed = new CompletableFuture<>();
-    awaitPortsClosed(addresses, portsClosed);
-    try {
-      portsClosed.get(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException timedOut) {
-      logger.warn(
-          "The aggregator's port did not close in time; it will be released when the process exits");
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException impossible) {
-      throw new IllegalStateException("waiting cannot fail", impossible);
-    }
+    port.close();
     services.close();
-  }
-
-  private GrpcHealthCheckService healthService() {
-    GrpcHealthCheckServiceBuilder service = GrpcHealthCheckService.builder().checkers(health);
-    for (String name :
-        List.of(
-            QueryServiceGrpc.SERVICE_NAME,
-            TopKServiceGrpc.SERVICE_NAME,
-            CounterServiceGrpc.SERVICE_NAME,
-            AdminServiceGrpc.SERVICE_NAME,
-            TopologyServiceGrpc.SERVICE_NAME)) {
-      service.serviceCheckers(name, health);
-    }
-    return service.build();
-  }
-
-  private void awaitPortsClosed(
-      List<InetSocketAddress> addresses, CompletableFuture<Void> portsClosed) {
-    if (server.activePorts().isEmpty() && addresses.stream().allMatch(AggregatorServer::isFree)) {
-      portsClosed.complete(null);
-    } else {
-      services.schedule(() -> awaitPortsClosed(addresses, portsClosed), STOP_POLL_INTERVAL);
-    }
-  }
-
-  /** With NIO, a closed channel keeps its port until its selector runs again. */
-  private static boolean isFree(InetSocketAddress address) {
-    try (ServerSocket probe = new ServerSocket()) {
-      probe.bind(address);
-      return true;
-    } catch (IOException inUse) {
-      return false;
-    }
   }
 }

@@ -1,22 +1,14 @@
 package org.tallyring.aggregator.server;
 
-import com.linecorp.armeria.server.ServerBuilder;
-import io.grpc.BindableService;
 import io.grpc.Grpc;
-import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import org.tallyring.access.AuthorizationContext;
-import org.tallyring.access.DeniedCallLog;
-import org.tallyring.access.InFlightCalls;
-import org.tallyring.access.UnsafeRetryInterceptor;
+import org.tallyring.access.CarriedReads;
+import org.tallyring.access.MethodTable;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.AdmissionInterceptor;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
@@ -32,34 +24,27 @@ import org.tallyring.aggregator.collect.SeededCluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.ForwardedCounterService;
-import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.aggregator.grpc.QueryService;
-import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.grpc.TopKService;
 import org.tallyring.aggregator.grpc.TopologyService;
-import org.tallyring.aggregator.query.CollectedResponses;
+import org.tallyring.aggregator.port.RequestLoops;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryMetrics;
 import org.tallyring.aggregator.query.QueryWatches;
+import org.tallyring.aggregator.web.ProcessHealth;
 import org.tallyring.aggregator.web.RestServices;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.round.ReadRoundService;
 import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.GetTopKRequest;
-import org.tallyring.proto.v1.GetTopKResponse;
-import org.tallyring.proto.v1.QueryRequest;
-import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 
-/**
- * Wires together an aggregator's state and services. A server, usually {@link AggregatorServer},
- * exposes them and authenticates the callers. Thread-safe.
- */
-public final class AggregatorServices implements AutoCloseable {
+/** Wires together an aggregator's state and services. Thread-safe. */
+final class AggregatorServices implements AutoCloseable {
 
   /**
    * An idle timeout this long disables gRPC's idle mode. An in-process shard may get no calls for a
@@ -80,10 +65,9 @@ public final class AggregatorServices implements AutoCloseable {
   private final Queries queries;
   private final QueryWatches watches;
   private final Entrance entrance;
-  private final CollectedResponses<Object, GetTopKResponse> topKResponses;
-  private final CollectedResponses<Object, QueryResponse> queryResponses;
 
-  private AggregatorServices(AggregatorConfig config, AdmissionControl control) {
+  /** Starts discovery and collection. */
+  AggregatorServices(AggregatorConfig config, AdmissionControl control) {
     loop = NetworkLoop.start("tallyring-aggregator");
     this.config = config;
     requestLoops = new RequestLoops(loop);
@@ -109,12 +93,7 @@ public final class AggregatorServices implements AutoCloseable {
             new CollectorMetrics(config.metrics(), collected, config.clock()),
             loop);
     entrance =
-        new Entrance(
-            control,
-            config.metrics(),
-            "aggregator",
-            name -> namespaces.resolve(name, ""),
-            RequestTimeouts::current);
+        new Entrance(control, config.metrics(), "aggregator", name -> namespaces.resolve(name, ""));
     namespaces.start();
     collector.start();
 
@@ -131,71 +110,42 @@ public final class AggregatorServices implements AutoCloseable {
             new QueryMetrics(config.metrics()),
             requestLoops);
     watches = new QueryWatches(queries, loop);
-    topKResponses = new CollectedResponses<>(queries);
-    queryResponses = new CollectedResponses<>(queries);
     admin =
         new ForwardedAdminService(
             cluster, calls, new DefinitionChanges(calls, namespaces), watches);
   }
 
-  /** Starts discovery and collection. The configured host and port are not used. */
-  public static AggregatorServices start(AggregatorConfig config, AdmissionControl control) {
-    return new AggregatorServices(config, control);
-  }
-
-  /** Returns the gRPC services. */
-  public List<BindableService> grpcServices() {
-    var topK = new TopKService(queries, watches, topKResponses);
+  MethodTable methods() {
+    var topK = new TopKService(queries, watches);
     var counter = new ForwardedCounterService(cluster, calls, writes);
     DirectMethods reads =
         DirectMethods.NONE
             .with(
                 CounterServiceGrpc.getGetCountsMethod(),
-                entrance.guard(
-                    CounterServiceGrpc.getGetCountsMethod(),
-                    requestLoops::ofRequest,
-                    (request, deadline, cancelled) -> counter.counts(request)))
+                CarriedReads.admitted(CounterServiceGrpc.getGetCountsMethod(), counter::counts))
             .with(
                 TopKServiceGrpc.getGetRankMethod(),
-                entrance.guard(
-                    TopKServiceGrpc.getGetRankMethod(),
-                    requestLoops::ofRequest,
-                    (request, deadline, cancelled) -> topK.rank(request)))
+                CarriedReads.admitted(TopKServiceGrpc.getGetRankMethod(), topK::rank))
             .with(
                 QueryServiceGrpc.getQueryMethod(),
-                entrance.guard(
+                CarriedReads.admitted(
                     QueryServiceGrpc.getQueryMethod(),
-                    requestLoops::ofRequest,
-                    (request, deadline, cancelled) -> queries.run(request, Function.identity())));
-    return List.of(
-        new QueryService(queries, watches, queryResponses),
-        topK,
-        () -> ServerInterceptors.intercept(counter, new UnsafeRetryInterceptor()),
-        new ReadRoundService(reads, AuthorizationContext::requireCarried, requestLoops::current),
-        admin,
-        new TopologyService(cluster));
+                    (call, request) -> queries.run(request, Function.identity())));
+    MethodTable table =
+        new MethodTable(request -> true)
+            .add(
+                new ReadRoundService(reads, CarriedReads::authorize, requestLoops::current)
+                    .bindService())
+            .add(new TopologyService(cluster).bindService());
+    new QueryService(queries, watches).addTo(table);
+    topK.addTo(table);
+    counter.addTo(table);
+    admin.addTo(table);
+    return table;
   }
 
-  /** Returns the interceptor that admits the calls of {@link #grpcServices}. */
-  ServerInterceptor admission() {
-    return new AdmissionInterceptor(
-        entrance,
-        requestLoops::ofRequest,
-        // Such a response costs less than a rejection. Hashing a large write would not.
-        request ->
-            request instanceof GetTopKRequest
-                ? topKResponses.has(request)
-                : request instanceof QueryRequest && queryResponses.has(request));
-  }
-
-  Entrance entrance() {
-    return entrance;
-  }
-
-  void addRest(
-      ServerBuilder server, InFlightCalls inFlight, OpenStreams streams, DeniedCallLog denials) {
-    RestServices.addTo(
-        server,
+  Routes routes(ProcessHealth health) {
+    return RestServices.routes(
         queries,
         watches,
         namespaces,
@@ -206,16 +156,15 @@ public final class AggregatorServices implements AutoCloseable {
         collected,
         config.metrics(),
         config.clock(),
-        config.origins(),
-        config.security().authenticator(),
-        inFlight,
-        entrance,
-        streams,
-        denials);
+        health);
+  }
+
+  Entrance entrance() {
+    return entrance;
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */
-  public void retryDiscovery() {
+  void retryDiscovery() {
     cluster.lookNow();
   }
 
@@ -228,7 +177,7 @@ public final class AggregatorServices implements AutoCloseable {
   }
 
   /** Completes when the topology is known and a collection has covered every range. */
-  public CompletableFuture<Void> complete() {
+  CompletableFuture<Void> complete() {
     return collector.complete();
   }
 

@@ -2,19 +2,14 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Patch;
-import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AcceptBookieLossRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.Bookie;
@@ -25,13 +20,25 @@ import org.tallyring.proto.v1.UpdateClusterRequest;
 /** The routes that list and decommission bookies, and raise their replicas. */
 record BookiesResource(ForwardedAdminService admin) {
 
+  void addTo(Routes routes) {
+    routes.add("GET /v1/bookies", AdminServiceGrpc.getListBookiesMethod(), this::list);
+    routes.add(
+        "POST /v1/bookies/{bookie}/accept-loss",
+        AdminServiceGrpc.getAcceptBookieLossMethod(),
+        this::acceptLoss);
+    routes.add("PATCH /v1/cluster", AdminServiceGrpc.getUpdateClusterMethod(), this::updateCluster);
+    routes.add(
+        "DELETE /v1/bookies/{bookie}", AdminServiceGrpc.getRemoveBookieMethod(), this::remove);
+  }
+
   /** Lists the bookies, including those that are down but not decommissioned. */
-  @Get("/v1/bookies")
-  @PermissionOf("AdminService/ListBookies")
-  public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     return admin
-        .call(AdminServiceGrpc.getListBookiesMethod(), ListBookiesRequest.getDefaultInstance())
+        .call(
+            http.call(),
+            AdminServiceGrpc.getListBookiesMethod(),
+            ListBookiesRequest.getDefaultInstance())
         .thenApply(response -> {
           ObjectNode document = Json.object();
           ArrayNode rows = document.putArray("bookies");
@@ -48,13 +55,12 @@ record BookiesResource(ForwardedAdminService admin) {
   }
 
   /** Lets a bookie continue without the entries that it cannot repair. */
-  @Post("/v1/bookies/{bookie}/accept-loss")
-  @PermissionOf("AdminService/AcceptBookieLoss")
-  public CompletableFuture<HttpResponse> acceptLoss(
-      ServiceRequestContext context, @Param("bookie") String bookie) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> acceptLoss(RestRequest http) {
+    String bookie = http.param("bookie");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getAcceptBookieLossMethod(),
             AcceptBookieLossRequest.newBuilder().setBookieId(bookie).build())
         .thenApply(
@@ -63,10 +69,8 @@ record BookiesResource(ForwardedAdminService admin) {
   }
 
   /** Raises the cluster's replicas. */
-  @Patch("/v1/cluster")
-  @PermissionOf("AdminService/UpdateCluster")
-  public CompletableFuture<HttpResponse> updateCluster(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of("replicas"));
+  private CompletableFuture<RestResponse> updateCluster(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of("replicas"));
     String text = parameters.text("replicas", "");
     if (!text.matches("[0-9]{1,9}")) {
       throw Parameters.bad(
@@ -75,6 +79,7 @@ record BookiesResource(ForwardedAdminService admin) {
     }
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getUpdateClusterMethod(),
             UpdateClusterRequest.newBuilder().setReplicas(Integer.parseInt(text)).build())
         .thenApply(response -> Json.object().put("replicas", response.getReplicas()))
@@ -82,13 +87,12 @@ record BookiesResource(ForwardedAdminService admin) {
   }
 
   /** Decommissions a bookie that is down, or reports how many ledgers still need re-replication. */
-  @Delete("/v1/bookies/{bookie}")
-  @PermissionOf("AdminService/RemoveBookie")
-  public CompletableFuture<HttpResponse> remove(
-      ServiceRequestContext context, @Param("bookie") String bookie) {
-    Parameters parameters = new Parameters(context, List.of("replace"));
+  private CompletableFuture<RestResponse> remove(RestRequest http) {
+    String bookie = http.param("bookie");
+    Parameters parameters = new Parameters(http, List.of("replace"));
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getRemoveBookieMethod(),
             RemoveBookieRequest.newBuilder()
                 .setBookieId(bookie)

@@ -2,23 +2,17 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Get;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Scope;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.CollectedRankings;
-import org.tallyring.aggregator.collect.Coverage;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.Permission;
-import org.tallyring.aggregator.web.http.PermissionOf;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.ListRangesRequest;
@@ -27,26 +21,35 @@ import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.query.text.MessageDocument;
 
-/** The routes for the topology, range statistics and health probes. */
-record ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdminService admin) {
+/** The routes for the topology, the status and range statistics. */
+record ClusterResource(Cluster cluster, ForwardedAdminService admin) {
+
+  void addTo(Routes routes) {
+    routes.add("GET /v1/status", AdminServiceGrpc.getGetStatusMethod(), this::status);
+    routes.add(
+        "GET /v1/cluster",
+        TopologyServiceGrpc.getGetTopologyMethod(),
+        Routes.immediate(this::cluster));
+    routes.add("GET /v1/ranges", AdminServiceGrpc.getListRangesMethod(), this::ranges);
+  }
 
   /** The diagnosis of the cluster. Its verdict does not change the HTTP status. */
-  @Get("/v1/status")
-  @PermissionOf("AdminService/GetStatus")
-  public CompletableFuture<HttpResponse> status(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> status(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     return admin
-        .call(AdminServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance())
+        .call(
+            http.call(),
+            AdminServiceGrpc.getGetStatusMethod(),
+            GetStatusRequest.getDefaultInstance())
         .thenApply(status -> parameters.reply().with(Json.of(MessageDocument.of(status))));
   }
 
   /** The shards, and the ranges with their owners. */
-  @Get("/v1/cluster")
-  @PermissionOf("TopologyService/GetTopology")
-  public HttpResponse cluster(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+  private RestResponse cluster(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
@@ -88,12 +91,13 @@ record ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdm
   }
 
   /** The statistics of the ranges whose owners respond, with the column names of the CLI. */
-  @Get("/v1/ranges")
-  @PermissionOf("AdminService/ListRanges")
-  public CompletableFuture<HttpResponse> ranges(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> ranges(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     return admin
-        .call(AdminServiceGrpc.getListRangesMethod(), ListRangesRequest.getDefaultInstance())
+        .call(
+            http.call(),
+            AdminServiceGrpc.getListRangesMethod(),
+            ListRangesRequest.getDefaultInstance())
         .thenApply(response -> parameters.reply().with(document(response)));
   }
 
@@ -118,69 +122,5 @@ record ClusterResource(Cluster cluster, CollectedRankings rankings, ForwardedAdm
           .put("stored_replicas", topology.storedReplicas(range.getRangeId()));
     }
     return document;
-  }
-
-  /** The liveness probe. A supervisor may restart a process that does not respond. */
-  @Get("/livez")
-  @Permission(Scope.ANONYMOUS)
-  public HttpResponse life(ServiceRequestContext context) {
-    new Parameters(context, List.of());
-    return Json.response(HttpStatus.OK, Json.object().put("status", "alive"));
-  }
-
-  /** The readiness probe. A node adds its own conditions. */
-  @Get("/readyz")
-  @Permission(Scope.ANONYMOUS)
-  public HttpResponse readiness(ServiceRequestContext context) {
-    return health(context);
-  }
-
-  /**
-   * Returns 200 while any query can be served, so that a write outage does not remove the
-   * aggregator from a load balancer.
-   */
-  @Get("/healthz")
-  @Permission(Scope.ANONYMOUS)
-  public HttpResponse health(ServiceRequestContext context) {
-    new Parameters(context, List.of());
-    Coverage coverage = rankings.coverage();
-    boolean serving = !coverage.isEmpty();
-    ObjectNode document = Json.object();
-    TopologySnapshot topology = cluster.topology();
-    long unwritable = topology.unwritableRanges();
-    int underReplicated = topology.topology().getUnderReplicatedLedgers();
-    boolean countFailed = topology.topology().getReplicaCountFailed();
-    // Without ZooKeeper, shards cannot report an outage.
-    boolean disconnected = topology.topology().getOutOfTouch();
-    boolean degraded =
-        unwritable > 0
-            || underReplicated > 0
-            || countFailed
-            || disconnected
-            || coverage.rangesIncluded() < coverage.rangesTotal();
-    document.put("status", !serving ? "not_serving" : degraded ? "degraded" : "serving");
-    if (!serving) {
-      document.put(
-          "cause",
-          topology.isKnown()
-              ? "no shard returns a range; check tally shards and tally ranges"
-              : "no shard has responded yet; check that the shards run and reach ZooKeeper, and on a separate aggregator check aggregator.seeds");
-    }
-    document.put("shards", topology.addresses().size());
-    document.put("ranges_total", coverage.rangesTotal());
-    document.put("ranges_included", coverage.rangesIncluded());
-    if (unwritable > 0) {
-      document.put("ranges_unwritable", unwritable);
-    }
-    if (underReplicated > 0) {
-      document.put("under_replicated_ledgers", underReplicated);
-    }
-    if (countFailed) {
-      document.put("replica_count_failed", true);
-    }
-    if (disconnected) {
-      document.put("out_of_touch", true);
-    }
-    return Json.response(serving ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE, document);
   }
 }

@@ -3,21 +3,16 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Patch;
-import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.PathKey;
-import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.v1.AddLabelRequest;
@@ -34,42 +29,65 @@ record CorrectionsResource(ForwardedAdminService admin) {
   private static final String PREFIX = "prefix";
   private static final String METRIC = "metric";
 
+  void addTo(Routes routes) {
+    routes.add(
+        "DELETE /v1/namespaces/{namespace}/keys/{key}",
+        AdminServiceGrpc.getDeleteKeysMethod(),
+        this::deleteKey);
+    routes.add(
+        "DELETE /v1/namespaces/{namespace}/keys",
+        AdminServiceGrpc.getDeleteKeysMethod(),
+        this::deleteKeys);
+    routes.add(
+        "PATCH /v1/namespaces/{namespace}",
+        AdminServiceGrpc.getUpdateNamespaceMethod(),
+        this::update);
+    routes.add(
+        "DELETE /v1/namespaces/{namespace}/metrics/{metric}",
+        AdminServiceGrpc.getDeleteMetricMethod(),
+        this::deleteMetric);
+    routes.add(
+        "PUT /v1/namespaces/{namespace}/metrics/{metric}/labels/{label}",
+        AdminServiceGrpc.getAddLabelMethod(),
+        this::addLabel);
+  }
+
   /** Deletes one key. */
-  @Delete("regex:^/v1/namespaces/(?<namespace>[^/]+)/keys/[^/]+$")
-  @PermissionOf("AdminService/DeleteKeys")
-  public CompletableFuture<HttpResponse> deleteKey(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of(METRIC, DRY_RUN));
+  private CompletableFuture<RestResponse> deleteKey(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of(METRIC, DRY_RUN));
     return delete(
+        http,
         parameters,
-        DeleteKeysRequest.newBuilder().setNamespace(namespace).addKeys(PathKey.of(context)));
+        DeleteKeysRequest.newBuilder().setNamespace(namespace).addKeys(PathKey.of(http)));
   }
 
   /** Deletes the keys with a prefix, or a key that cannot be in a path. */
-  @Delete("/v1/namespaces/{namespace}/keys")
-  @PermissionOf("AdminService/DeleteKeys")
-  public CompletableFuture<HttpResponse> deleteKeys(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    if (PathKey.isInQuery(context)) {
-      return deleteKey(PathKey.fromQuery(context), namespace);
+  private CompletableFuture<RestResponse> deleteKeys(RestRequest http) {
+    String namespace = http.param("namespace");
+    if (PathKey.isInQuery(http)) {
+      return deleteKey(PathKey.fromQuery(http));
     }
-    Parameters parameters = new Parameters(context, List.of(PREFIX, "key", METRIC, DRY_RUN));
+    Parameters parameters = new Parameters(http, List.of(PREFIX, "key", METRIC, DRY_RUN));
     return delete(
+        http,
         parameters,
         DeleteKeysRequest.newBuilder()
             .setNamespace(namespace)
             .setPrefix(ByteString.copyFromUtf8(parameters.text(PREFIX, ""))));
   }
 
-  private CompletableFuture<HttpResponse> delete(
-      Parameters parameters, DeleteKeysRequest.Builder request) {
+  private CompletableFuture<RestResponse> delete(
+      RestRequest http, Parameters parameters, DeleteKeysRequest.Builder request) {
     DeleteKeysRequest keys = request.setDryRun(parameters.flag(DRY_RUN)).build();
     String metric = parameters.text(METRIC);
     CompletableFuture<DeleteKeysResponse> response =
         metric != null
             ? admin.call(
-                AdminServiceGrpc.getDeleteMetricKeysMethod(), KeyDeletions.from(metric, keys))
-            : admin.call(AdminServiceGrpc.getDeleteKeysMethod(), keys);
+                http.call(),
+                AdminServiceGrpc.getDeleteMetricKeysMethod(),
+                KeyDeletions.from(metric, keys))
+            : admin.call(http.call(), AdminServiceGrpc.getDeleteKeysMethod(), keys);
     return response.thenApply(deleted -> {
       ObjectNode document =
           Json.object().put(DRY_RUN, request.getDryRun()).put("keys", deleted.getKeys());
@@ -80,31 +98,24 @@ record CorrectionsResource(ForwardedAdminService admin) {
   }
 
   /** Changes the retention, lateness, event id horizon or key TTL. */
-  @Patch("/v1/namespaces/{namespace}")
-  @PermissionOf("AdminService/UpdateNamespace")
-  public CompletableFuture<HttpResponse> update(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of(DRY_RUN));
+  private CompletableFuture<RestResponse> update(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of(DRY_RUN));
     UpdateNamespaceRequest request =
-        NamespaceFields.parse(RequestBody.of(body, DefinitionDocument.UPDATE))
+        NamespaceFields.parse(RequestBody.of(http, DefinitionDocument.UPDATE))
             .setNamespace(namespace)
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
     return admin
-        .call(AdminServiceGrpc.getUpdateNamespaceMethod(), request)
+        .call(http.call(), AdminServiceGrpc.getUpdateNamespaceMethod(), request)
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 
   /** Deletes a metric with its counts. */
-  @Delete("/v1/namespaces/{namespace}/metrics/{metric}")
-  @PermissionOf("AdminService/DeleteMetric")
-  public CompletableFuture<HttpResponse> deleteMetric(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("metric") String metric) {
-    Parameters parameters = new Parameters(context, List.of(DRY_RUN));
+  private CompletableFuture<RestResponse> deleteMetric(RestRequest http) {
+    String namespace = http.param("namespace");
+    String metric = http.param("metric");
+    Parameters parameters = new Parameters(http, List.of(DRY_RUN));
     DeleteMetricRequest request =
         DeleteMetricRequest.newBuilder()
             .setNamespace(namespace)
@@ -112,21 +123,19 @@ record CorrectionsResource(ForwardedAdminService admin) {
             .setDryRun(parameters.flag(DRY_RUN))
             .build();
     return admin
-        .call(AdminServiceGrpc.getDeleteMetricMethod(), request)
+        .call(http.call(), AdminServiceGrpc.getDeleteMetricMethod(), request)
         .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
   }
 
   /** Adds a label to a metric. */
-  @Put("/v1/namespaces/{namespace}/metrics/{metric}/labels/{label}")
-  @PermissionOf("AdminService/AddLabel")
-  public CompletableFuture<HttpResponse> addLabel(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("metric") String metric,
-      @Param("label") String label) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> addLabel(RestRequest http) {
+    String namespace = http.param("namespace");
+    String metric = http.param("metric");
+    String label = http.param("label");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getAddLabelMethod(),
             AddLabelRequest.newBuilder()
                 .setNamespace(namespace)

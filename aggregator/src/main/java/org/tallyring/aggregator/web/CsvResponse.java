@@ -1,18 +1,14 @@
 package org.tallyring.aggregator.web;
 
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpResponseWriter;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.ResponseHeaders;
-import com.linecorp.armeria.common.ResponseHeadersBuilder;
-import com.linecorp.armeria.common.util.TimeoutMode;
-import com.linecorp.armeria.server.ServiceRequestContext;
+import com.google.common.base.CharMatcher;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.tallyring.access.Call;
 import org.tallyring.aggregator.query.Queries;
+import org.tallyring.aggregator.web.http.ResponseStream;
+import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -21,8 +17,13 @@ import org.tallyring.query.text.ResultTable;
 
 /** Writes the result of one query as CSV. */
 final class CsvResponse {
+  private static final String CSV = "text/csv; charset=utf-8";
+
   /** Without it, Excel assumes the encoding of the locale. */
   private static final String BYTE_ORDER_MARK = "\uFEFF";
+
+  /** For the query of a page, and for the client to read it. */
+  private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
 
   private final QueryRequest request;
   private final boolean forSpreadsheets;
@@ -32,78 +33,77 @@ final class CsvResponse {
     this.forSpreadsheets = forSpreadsheets;
   }
 
-  HttpResponse of(QueryResponse result) {
-    return HttpResponse.of(headers(result), start(result));
+  RestResponse of(QueryResponse result) {
+    return withHeaders(RestResponse.of(200, CSV, start(result)), result);
   }
 
   /**
    * Streams all pages of a ranking, as fast as the client reads them. A failure after the first
    * page aborts the response, so that the client cannot take it for complete.
    */
-  CompletableFuture<HttpResponse> stream(
-      ServiceRequestContext context, Queries queries, CompleteRanking ranking) {
-    long timeoutMillis = context.requestTimeoutMillis();
+  CompletableFuture<RestResponse> stream(Call call, Queries queries, CompleteRanking ranking) {
     Supplier<CompletableFuture<QueryResponse>> nextPage =
         () -> {
-          if (timeoutMillis > 0) {
-            context.setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, timeoutMillis);
-          }
+          call.setTimeout(PAGE_TIMEOUT);
           return queries.run(ranking.next().orElseThrow(), ranking::accept);
         };
     return nextPage
         .get()
         .exceptionallyCompose(failure ->
             ranking.recover(failure) ? nextPage.get() : CompletableFuture.failedFuture(failure))
-        .thenApply(first -> {
-          HttpResponseWriter writer = HttpResponse.streaming();
-          writer.write(headers(first));
-          writer.write(start(first));
-          writeRemaining(context, writer, ranking, nextPage);
-          return writer;
-        });
+        .thenApply(first ->
+            withHeaders(
+                RestResponse.streamed(CSV, body -> write(body, start(first), ranking, nextPage)),
+                first));
   }
 
-  private void writeRemaining(
-      ServiceRequestContext context,
-      HttpResponseWriter writer,
+  private void write(
+      ResponseStream body,
+      byte[] rows,
       CompleteRanking ranking,
       Supplier<CompletableFuture<QueryResponse>> nextPage) {
     if (ranking.next().isEmpty()) {
-      writer.close();
+      body.write(rows, () -> {});
+      body.close();
       return;
     }
-    var _ =
-        writer
-            .whenConsumed()
-            .thenComposeAsync(consumed -> nextPage.get(), context.eventLoop())
-            .whenComplete(
-                Tasks.guarded(
-                    (page, failure) -> {
-                      if (failure != null) {
-                        writer.abort(failure);
-                      } else if (writer.tryWrite(
-                          HttpData.ofUtf8(ResultTable.of(request, page).csvRows()))) {
-                        writeRemaining(context, writer, ranking, nextPage);
-                      }
-                    },
-                    writer::abort));
+    body.write(
+        rows,
+        () -> {
+          var _ =
+              nextPage
+                  .get()
+                  .thenAccept(page ->
+                      write(
+                          body,
+                          ResultTable.of(request, page).csvRows().getBytes(StandardCharsets.UTF_8),
+                          ranking,
+                          nextPage))
+                  .exceptionally(failure -> {
+                    Tasks.logIfUnexpected(failure);
+                    body.abort();
+                    return null;
+                  });
+        });
   }
 
-  private HttpData start(QueryResponse result) {
+  private byte[] start(QueryResponse result) {
     ResultTable table = ResultTable.of(request, result);
-    return HttpData.ofUtf8(
-        forSpreadsheets ? BYTE_ORDER_MARK + table.namedBy(result.getMetric()).csv() : table.csv());
+    String text =
+        forSpreadsheets ? BYTE_ORDER_MARK + table.namedBy(result.getMetric()).csv() : table.csv();
+    return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static ResponseHeaders headers(QueryResponse result) {
-    ResponseHeadersBuilder headers =
-        ResponseHeaders.builder(HttpStatus.OK)
-            .contentType(MediaType.CSV_UTF_8)
-            .set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
-    headers.add("tallyring-note", result.getNotesList());
-    if (!result.getNextPageToken().isEmpty()) {
-      headers.set("tallyring-next-page-token", result.getNextPageToken());
+  private static RestResponse withHeaders(RestResponse csv, QueryResponse result) {
+    RestResponse response = csv.with("x-content-type-options", "nosniff");
+    for (String note : result.getNotesList()) {
+      // A note can quote a label value, and a header is ASCII.
+      response =
+          response.with(
+              "tallyring-note", CharMatcher.inRange(' ', '~').negate().replaceFrom(note, '?'));
     }
-    return headers.build();
+    return result.getNextPageToken().isEmpty()
+        ? response
+        : response.with("tallyring-next-page-token", result.getNextPageToken());
   }
 }

@@ -1,23 +1,20 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpResponseWriter;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Reply;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -34,50 +31,38 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 final class EventStream implements ClientResponseObserver<WatchEventsRequest, WatchEventsResponse> {
 
   /** Proxies close idle connections, so a heartbeat is sent at this interval. */
-  private static final long HEARTBEAT_SECONDS = 15;
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(15);
 
-  private static final HttpData HEARTBEAT = HttpData.ofUtf8(": still here\n\n");
+  private static final byte[] HEARTBEAT = ": still here\n\n".getBytes(StandardCharsets.UTF_8);
 
-  private final HttpResponseWriter response = HttpResponse.streaming();
-  private final CompletableFuture<HttpResponse> started = new CompletableFuture<>();
-  private final ScheduledExecutorService timer;
+  private final CompletableFuture<RestResponse> started = new CompletableFuture<>();
+  private final ServerSentEvents body = new ServerSentEvents();
+  private final RestRequest http;
   private final Reply reply;
   private @Nullable ClientCallStreamObserver<WatchEventsRequest> shard;
 
-  EventStream(ScheduledExecutorService timer, Reply reply) {
-    this.timer = timer;
+  EventStream(RestRequest http, Reply reply) {
+    this.http = http;
     this.reply = reply;
   }
 
   /** Completes with the response when the shard accepts the watch, or fails with its error. */
-  CompletableFuture<HttpResponse> started() {
+  CompletableFuture<RestResponse> started() {
     return started;
-  }
-
-  /** Ends the response, which cancels the watch at the shard. */
-  void close() {
-    response.close();
   }
 
   @Override
   public void beforeStart(ClientCallStreamObserver<WatchEventsRequest> call) {
     call.disableAutoRequestWithInitial(1);
     shard = call;
-    var _ =
-        response
-            .whenComplete()
-            .whenComplete((done, failure) -> call.cancel("the client disconnected", null));
+    http.call().onEnd(() -> call.cancel("the client disconnected", null));
   }
 
   @Override
   public void onNext(WatchEventsResponse message) {
     if (!started.isDone()) {
-      response.write(TopKStreamResource.STREAM);
-      ScheduledFuture<?> heartbeat =
-          timer.scheduleAtFixedRate(
-              this::sendHeartbeat, HEARTBEAT_SECONDS, HEARTBEAT_SECONDS, TimeUnit.SECONDS);
-      var _ = response.whenComplete().whenComplete((done, failure) -> heartbeat.cancel(false));
-      started.complete(response);
+      scheduleHeartbeat();
+      started.complete(body.response());
     }
     List<Map<String, Object>> events = new ArrayList<>();
     message.getGapsList().forEach(gap -> events.add(EventText.fields(gap)));
@@ -97,14 +82,16 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
       // Without data, no event is dispatched, but the client still stores the id.
       text.append("id: ").append(message.getResumeToken()).append("\n\n");
     }
-    if (text.length() == 0 || response.tryWrite(HttpData.ofUtf8(text.toString()))) {
-      var _ = response.whenConsumed().thenRun(this::requestNext);
+    if (text.isEmpty()) {
+      requestNext();
+    } else {
+      body.write(text.toString().getBytes(StandardCharsets.UTF_8), this::requestNext);
     }
   }
 
-  private void sendHeartbeat() {
-    // Returns false after the client disconnects, which also cancels this timer.
-    boolean _ = response.tryWrite(HEARTBEAT);
+  /** The heartbeats end with the stream, which then takes no more writes. */
+  private void scheduleHeartbeat() {
+    http.loop().schedule(() -> body.write(HEARTBEAT, this::scheduleHeartbeat), HEARTBEAT_INTERVAL);
   }
 
   private void requestNext() {
@@ -118,11 +105,11 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
   @Override
   public void onError(Throwable failure) {
     started.completeExceptionally(Errors.fromProto(Errors.toProto(failure)));
-    response.close();
+    body.close();
   }
 
   @Override
   public void onCompleted() {
-    response.close();
+    body.close();
   }
 }

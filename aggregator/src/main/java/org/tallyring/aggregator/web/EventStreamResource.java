@@ -1,40 +1,37 @@
 package org.tallyring.aggregator.web;
 
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Get;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
-import org.tallyring.aggregator.web.http.StreamLifetime;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.WatchEventsRequest;
 
 /** Streams the events of {@code WatchEvents} as server-sent events. */
-record EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lifetime) {
+record EventStreamResource(Cluster cluster, ShardCalls calls) {
 
   private static final List<String> PARAMETERS =
       List.of("namespace", "kinds", "kept", "resume", "sample");
 
+  void addTo(Routes routes) {
+    routes.add("GET /v1/events", AdminServiceGrpc.getWatchEventsMethod(), this::events);
+  }
+
   /** Streams new events, or resumes an earlier stream. */
-  @Get("/v1/events")
-  @PermissionOf("AdminService/WatchEvents")
-  public CompletableFuture<HttpResponse> events(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, PARAMETERS);
+  private CompletableFuture<RestResponse> events(RestRequest http) {
+    Parameters parameters = new Parameters(http, PARAMETERS);
     WatchEventsRequest.Builder request =
         WatchEventsRequest.newBuilder()
             .setNamespace(parameters.text("namespace", ""))
             // When a browser reconnects, its header is newer than the token in the URL.
             .setResumeToken(
-                context
-                    .request()
-                    .headers()
-                    .get(TopKStreamResource.LAST_EVENT_ID, parameters.text("resume", "")))
+                http.header(TopKStreamResource.LAST_EVENT_ID, parameters.text("resume", "")))
             .setHitSampleRate(rate(parameters.text("sample", "0")));
     Integer kept = parameters.number("kept", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0..1000");
     if (kept != null) {
@@ -51,15 +48,9 @@ record EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lif
     if (address == null) {
       throw ShardCalls.noShard();
     }
-    context.clearRequestTimeout();
-    EventStream stream = new EventStream(context.eventLoop(), parameters.reply());
+    EventStream stream = new EventStream(http, parameters.reply());
     AdminServiceGrpc.newStub(cluster.channel(address)).watchEvents(request.build(), stream);
-    return stream
-        .started()
-        .thenApply(response -> {
-          lifetime.limit(context, stream::close);
-          return response;
-        });
+    return stream.started();
   }
 
   private static double rate(String text) {

@@ -2,16 +2,14 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListIncidentsRequest;
@@ -20,13 +18,19 @@ import org.tallyring.proto.v1.OpenIncident;
 /** The route for the open incidents of a namespace's threshold rules. */
 record IncidentsResource(ForwardedAdminService admin) {
 
-  @Get("/v1/namespaces/{namespace}/incidents")
-  @PermissionOf("AdminService/ListIncidents")
-  public CompletableFuture<HttpResponse> list(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of());
+  void addTo(Routes routes) {
+    routes.add(
+        "GET /v1/namespaces/{namespace}/incidents",
+        AdminServiceGrpc.getListIncidentsMethod(),
+        this::list);
+  }
+
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getListIncidentsMethod(),
             ListIncidentsRequest.newBuilder().setNamespace(namespace).build())
         .thenApply(response -> {

@@ -1,10 +1,6 @@
 package org.tallyring.aggregator.web;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Caller;
@@ -12,8 +8,9 @@ import org.tallyring.access.ResponseFilter;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
-import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListIncrementsRequest;
@@ -22,13 +19,18 @@ import org.tallyring.query.text.IncrementsDocument;
 /** The route that lists the increments of a key. */
 record IncrementsResource(ForwardedAdminService admin) {
 
+  void addTo(Routes routes) {
+    routes.add(
+        "GET /v1/namespaces/{namespace}/events",
+        AdminServiceGrpc.getListIncrementsMethod(),
+        this::list);
+  }
+
   /** A page of the counted increments of one key, latest first. */
-  @Get("/v1/namespaces/{namespace}/events")
-  @PermissionOf("AdminService/ListIncrements")
-  public CompletableFuture<HttpResponse> list(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    String namespace = http.param("namespace");
     Parameters parameters =
-        new Parameters(context, List.of("key", "metric", "page_size", "page_token"));
+        new Parameters(http, List.of("key", "metric", "page_size", "page_token"));
     ListIncrementsRequest.Builder request =
         ListIncrementsRequest.newBuilder()
             .setNamespace(namespace)
@@ -39,9 +41,9 @@ record IncrementsResource(ForwardedAdminService admin) {
     if (pageSize != null) {
       request.setPageSize(pageSize);
     }
-    Caller caller = RestAuthorizer.callerOf(context);
+    Caller caller = http.caller();
     return admin
-        .call(AdminServiceGrpc.getListIncrementsMethod(), request.build())
+        .call(http.call(), AdminServiceGrpc.getListIncrementsMethod(), request.build())
         .thenApply(page ->
             parameters
                 .reply()

@@ -2,20 +2,15 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Post;
-import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -29,12 +24,29 @@ import org.tallyring.proto.v1.SwapMetricRequest;
 /** The routes for a namespace's metrics: their definitions and statistics. */
 record MetricsResource(ForwardedAdminService admin) {
 
-  @Get("/v1/namespaces/{namespace}/metrics")
-  @PermissionOf("AdminService/GetMetricStats")
-  public CompletableFuture<HttpResponse> list(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of());
-    return stats(namespace)
+  void addTo(Routes routes) {
+    routes.add(
+        "GET /v1/namespaces/{namespace}/metrics",
+        AdminServiceGrpc.getGetMetricStatsMethod(),
+        this::list);
+    routes.add(
+        "GET /v1/namespaces/{namespace}/metrics/{metric}",
+        AdminServiceGrpc.getGetMetricStatsMethod(),
+        this::describe);
+    routes.add(
+        "POST /v1/namespaces/{namespace}/metrics",
+        AdminServiceGrpc.getCreateMetricMethod(),
+        this::create);
+    routes.add(
+        "PUT /v1/namespaces/{namespace}/metrics/{metric}",
+        AdminServiceGrpc.getSwapMetricMethod(),
+        this::swap);
+  }
+
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
+    return stats(http, namespace)
         .thenApply(stats -> {
           ObjectNode document = Json.object();
           ArrayNode metrics = document.putArray("metrics");
@@ -43,14 +55,11 @@ record MetricsResource(ForwardedAdminService admin) {
         });
   }
 
-  @Get("/v1/namespaces/{namespace}/metrics/{metric}")
-  @PermissionOf("AdminService/GetMetricStats")
-  public CompletableFuture<HttpResponse> describe(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("metric") String metric) {
-    Parameters parameters = new Parameters(context, List.of());
-    return stats(namespace)
+  private CompletableFuture<RestResponse> describe(RestRequest http) {
+    String namespace = http.param("namespace");
+    String metric = http.param("metric");
+    Parameters parameters = new Parameters(http, List.of());
+    return stats(http, namespace)
         .thenApply(stats -> {
           for (MetricStats each : stats.getMetricsList()) {
             if (each.getMetric().getName().equals(metric)) {
@@ -65,50 +74,43 @@ record MetricsResource(ForwardedAdminService admin) {
   }
 
   /** Adds a metric. An existing one is not changed. */
-  @Post("/v1/namespaces/{namespace}/metrics")
-  @PermissionOf("AdminService/CreateMetric")
-  public CompletableFuture<HttpResponse> create(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> create(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
     CreateMetricRequest request =
         CreateMetricRequest.newBuilder()
             .setNamespace(namespace)
-            .setMetric(DefinitionDocument.metric(RequestBody.of(body, DefinitionDocument.METRIC)))
+            .setMetric(DefinitionDocument.metric(RequestBody.of(http, DefinitionDocument.METRIC)))
             .build();
     return admin
-        .call(AdminServiceGrpc.getCreateMetricMethod(), request)
+        .call(http.call(), AdminServiceGrpc.getCreateMetricMethod(), request)
         .thenApply(response -> stored(parameters, response.getNamespace()));
   }
 
   /** Swaps a metric's strategy online. */
-  @Put("/v1/namespaces/{namespace}/metrics/{metric}")
-  @PermissionOf("AdminService/SwapMetric")
-  public CompletableFuture<HttpResponse> swap(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("metric") String metric,
-      AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of("discard_counts"));
+  private CompletableFuture<RestResponse> swap(RestRequest http) {
+    String namespace = http.param("namespace");
+    String metric = http.param("metric");
+    Parameters parameters = new Parameters(http, List.of("discard_counts"));
     SwapMetricRequest request =
         SwapMetricRequest.newBuilder()
             .setDiscardCounts(parameters.flag("discard_counts"))
             .setNamespace(namespace)
             .setMetric(
-                MetricFields.parseSwap(metric, RequestBody.of(body, DefinitionDocument.STRATEGY)))
+                MetricFields.parseSwap(metric, RequestBody.of(http, DefinitionDocument.STRATEGY)))
             .build();
     return admin
-        .call(AdminServiceGrpc.getSwapMetricMethod(), request)
+        .call(http.call(), AdminServiceGrpc.getSwapMetricMethod(), request)
         .thenApply(response -> stored(parameters, response.getNamespace()));
   }
 
-  static HttpResponse stored(Parameters parameters, NamespaceDefinition namespace) {
+  static RestResponse stored(Parameters parameters, NamespaceDefinition namespace) {
     return parameters.reply().with(DefinitionDocument.of(namespace));
   }
 
-  private CompletableFuture<GetMetricStatsResponse> stats(String namespace) {
+  private CompletableFuture<GetMetricStatsResponse> stats(RestRequest http, String namespace) {
     return admin.call(
+        http.call(),
         AdminServiceGrpc.getGetMetricStatsMethod(),
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build());
   }

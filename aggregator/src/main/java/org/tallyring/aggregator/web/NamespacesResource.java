@@ -1,14 +1,6 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Post;
-import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -16,15 +8,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Caller;
 import org.tallyring.access.Grant;
-import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.Permission;
-import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
-import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
@@ -37,12 +29,27 @@ import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 /** The routes that list, create, limit and delete namespaces. */
 record NamespacesResource(ForwardedAdminService admin) {
 
+  void addTo(Routes routes) {
+    routes.add("GET /v1/namespaces", AdminServiceGrpc.getListNamespacesMethod(), this::list);
+    routes.add(
+        "GET /v1/namespaces/{namespace}", AdminServiceGrpc.getGetNamespaceMethod(), this::describe);
+    routes.add(
+        "PUT /v1/namespaces/{namespace}/limits",
+        AdminServiceGrpc.getSetNamespaceLimitsMethod(),
+        this::limit);
+    // The handler checks the role, because the body names the namespace.
+    routes.add(
+        "POST /v1/namespaces", Routes.needing(RequiredPermission.AUTHENTICATED), this::create);
+    routes.add(
+        "DELETE /v1/namespaces/{namespace}",
+        AdminServiceGrpc.getDeleteNamespaceMethod(),
+        this::delete);
+  }
+
   /** Lists the namespaces that the caller may see, with their metrics. */
-  @Get("/v1/namespaces")
-  @PermissionOf("AdminService/ListNamespaces")
-  public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of("names", "names_only"));
-    Caller caller = RestAuthorizer.callerOf(context);
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of("names", "names_only"));
+    Caller caller = http.caller();
     List<String> granted = caller.grants().stream().map(Grant::namespace).toList();
     ListNamespacesRequest.Builder request = ListNamespacesRequest.newBuilder().setCursor(0);
     request.addAllNames(parameters.names("names")).setNamesOnly(parameters.flag("names_only"));
@@ -50,7 +57,7 @@ record NamespacesResource(ForwardedAdminService admin) {
       request.addAllNames(granted);
     }
     SortedMap<String, ObjectNode> found = new TreeMap<>();
-    return readPages(request, caller, found)
+    return readPages(http, request, found)
         .thenApply(done -> {
           ObjectNode document = Json.object();
           document.putArray("namespaces").addAll(found.values());
@@ -59,12 +66,12 @@ record NamespacesResource(ForwardedAdminService admin) {
   }
 
   private CompletableFuture<Void> readPages(
-      ListNamespacesRequest.Builder request, Caller caller, Map<String, ObjectNode> found) {
+      RestRequest http, ListNamespacesRequest.Builder request, Map<String, ObjectNode> found) {
     return admin
-        .call(AdminServiceGrpc.getListNamespacesMethod(), request.build())
+        .call(http.call(), AdminServiceGrpc.getListNamespacesMethod(), request.build())
         .thenCompose(page -> {
           page.getNamespacesList().stream()
-              .filter(each -> caller.knows(each.getName()))
+              .filter(each -> http.caller().knows(each.getName()))
               .forEach(each ->
                   found.put(
                       each.getName(),
@@ -73,25 +80,24 @@ record NamespacesResource(ForwardedAdminService admin) {
                           : DefinitionDocument.of(each)));
           return page.getNextCursor() == 0
               ? CompletableFuture.completedFuture(null)
-              : readPages(request.setCursor(page.getNextCursor()), caller, found);
+              : readPages(http, request.setCursor(page.getNextCursor()), found);
         });
   }
 
   /** Returns a namespace with the usage of its limits. */
-  @Get("/v1/namespaces/{namespace}")
-  @PermissionOf("AdminService/GetNamespace")
-  public CompletableFuture<HttpResponse> describe(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> describe(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getGetNamespaceMethod(),
             GetNamespaceRequest.newBuilder().setName(namespace).build())
-        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters));
+        .thenCompose(response -> respondWithUsage(http, response.getNamespace(), parameters));
   }
 
-  private CompletableFuture<HttpResponse> respondWithUsage(
-      NamespaceDefinition namespace, Parameters parameters) {
+  private CompletableFuture<RestResponse> respondWithUsage(
+      RestRequest http, NamespaceDefinition namespace, Parameters parameters) {
     ObjectNode document = DefinitionDocument.of(namespace);
     if (!namespace.hasLimits()) {
       return CompletableFuture.completedFuture(parameters.reply().with(document));
@@ -99,6 +105,7 @@ record NamespacesResource(ForwardedAdminService admin) {
     String name = namespace.getName();
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getGetNamespaceUseMethod(),
             GetNamespaceUseRequest.newBuilder().setNamespace(name).build())
         .thenApply(used -> {
@@ -108,36 +115,31 @@ record NamespacesResource(ForwardedAdminService admin) {
   }
 
   /** Sets or removes limits. Limits that the body omits are unchanged. */
-  @Put("/v1/namespaces/{namespace}/limits")
-  @PermissionOf("AdminService/SetNamespaceLimits")
-  public CompletableFuture<HttpResponse> limit(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
-    RequestBody limits = RequestBody.of(body, DefinitionDocument.LIMITS);
+  private CompletableFuture<RestResponse> limit(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
+    RequestBody limits = RequestBody.of(http, DefinitionDocument.LIMITS);
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getSetNamespaceLimitsMethod(),
             SetNamespaceLimitsRequest.newBuilder()
                 .setNamespace(namespace)
                 .setLimits(DefinitionDocument.limits(limits))
                 .addAllRemoved(DefinitionDocument.removedLimits(limits))
                 .build())
-        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters));
+        .thenCompose(response -> respondWithUsage(http, response.getNamespace(), parameters));
   }
 
   /** Creates a namespace. Repeating the same definition has no effect. */
-  @Post("/v1/namespaces")
-  @Permission(Scope.AUTHENTICATED) // The role is checked below: the body names the namespace.
-  public CompletableFuture<HttpResponse> create(
-      ServiceRequestContext context, AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> create(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     NamespaceDefinition definition =
-        DefinitionDocument.namespace(RequestBody.of(body, DefinitionDocument.NAMESPACE));
-    RestAuthorizer.require(context, Role.ADMIN, definition.getName());
+        DefinitionDocument.namespace(RequestBody.of(http, DefinitionDocument.NAMESPACE));
+    http.require(Role.ADMIN, definition.getName());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getCreateNamespaceMethod(),
             CreateNamespaceRequest.newBuilder().setNamespace(definition).build())
         .thenApply(
@@ -145,13 +147,12 @@ record NamespacesResource(ForwardedAdminService admin) {
   }
 
   /** Deletes a namespace and all its counts, immediately and irreversibly. */
-  @Delete("/v1/namespaces/{namespace}")
-  @PermissionOf("AdminService/DeleteNamespace")
-  public CompletableFuture<HttpResponse> delete(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> delete(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getDeleteNamespaceMethod(),
             DeleteNamespaceRequest.newBuilder().setName(namespace).build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", namespace)));

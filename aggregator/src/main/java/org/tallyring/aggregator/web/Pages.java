@@ -1,16 +1,18 @@
 package org.tallyring.aggregator.web;
 
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.ServerCacheControl;
-import com.linecorp.armeria.server.HttpService;
-import com.linecorp.armeria.server.ServerBuilder;
-import com.linecorp.armeria.server.file.HttpFile;
+import com.google.common.base.Suppliers;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.tallyring.access.RequiredPermission;
-import org.tallyring.aggregator.web.http.Compression;
-import org.tallyring.aggregator.web.http.RestAuthorizer.ReadOnly;
+import org.tallyring.aggregator.web.http.Reply;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 
 /**
  * Serves the web UI from the jar. Its content security policy forbids inline code and requests to
@@ -103,21 +105,35 @@ final class Pages {
     return Map.copyOf(files);
   }
 
-  static void addTo(ServerBuilder server) {
+  static void addTo(Routes routes) {
     // The files are public; the UI prompts for a token.
-    FILES.forEach((path, file) ->
-        server.service(path, new ReadOnly(RequiredPermission.ANONYMOUS, service(file))));
+    FILES.forEach((path, file) -> {
+      Supplier<RestResponse> response = Suppliers.memoize(() -> read(file));
+      routes.add(
+          "GET " + path,
+          Routes.needing(RequiredPermission.ANONYMOUS),
+          Routes.immediate(http -> response.get()));
+    });
   }
 
-  private static HttpService service(String file) {
-    return HttpFile.builder(Pages.class.getClassLoader(), file)
-        // Revalidated on each use: a newer release has other content under the same names.
-        .cacheControl(ServerCacheControl.REVALIDATED)
-        .addHeader(HttpHeaderNames.CONTENT_SECURITY_POLICY, POLICY)
-        .addHeader(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff")
-        .addHeader(HttpHeaderNames.REFERRER_POLICY, "same-origin")
-        .build()
-        .asService()
-        .decorate(Compression::of);
+  private static RestResponse read(String file) {
+    try (InputStream input = Pages.class.getClassLoader().getResourceAsStream(file)) {
+      byte[] content = Objects.requireNonNull(input, file).readAllBytes();
+      String type =
+          switch (file.substring(file.lastIndexOf('.') + 1)) {
+            case "js" -> "text/javascript";
+            case "svg" -> "image/svg+xml";
+            case "json" -> "application/json";
+            case "css" -> "text/css";
+            default -> "text/html";
+          };
+      // Revalidated on each use: a newer release has other content under the same names.
+      return RestResponse.tagged(Reply.tag(content), type + "; charset=utf-8", content)
+          .with("content-security-policy", POLICY)
+          .with("x-content-type-options", "nosniff")
+          .with("referrer-policy", "same-origin");
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
   }
 }

@@ -2,27 +2,22 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Post;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.Permission;
-import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -35,15 +30,32 @@ import org.tallyring.proto.v1.RebalanceRequest;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /** The routes that show and change the assignment of ranges to shards. */
 record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
 
+  void addTo(Routes routes) {
+    routes.add(
+        "GET /v1/shards",
+        TopologyServiceGrpc.getGetTopologyMethod(),
+        Routes.immediate(this::shards));
+    routes.add(
+        "POST /v1/shards/{shard}/drain", AdminServiceGrpc.getDrainShardMethod(), this::drain);
+    routes.add(
+        "DELETE /v1/shards/{shard}/drain",
+        AdminServiceGrpc.getCancelDrainMethod(),
+        this::cancelDrain);
+    routes.add("POST /v1/rebalance", AdminServiceGrpc.getRebalanceMethod(), this::rebalance);
+    routes.add(
+        "GET /v1/decisions",
+        Routes.needing(RequiredPermission.ofCluster(Role.READ)),
+        this::decisions);
+  }
+
   /** Lists the shards with their states, including those that are down but not removed. */
-  @Get("/v1/shards")
-  @PermissionOf("TopologyService/GetTopology")
-  public HttpResponse shards(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+  private RestResponse shards(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     TopologySnapshot snapshot = cluster.topology();
     if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
@@ -77,14 +89,13 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
   }
 
   /** Starts draining a shard. {@code /v1/shards} shows the progress. */
-  @Post("/v1/shards/{shard}/drain")
-  @PermissionOf("AdminService/DrainShard")
-  public CompletableFuture<HttpResponse> drain(
-      ServiceRequestContext context, @Param("shard") String shard, AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
-    RequestBody.of(body, List.of());
+  private CompletableFuture<RestResponse> drain(RestRequest http) {
+    String shard = http.param("shard");
+    Parameters parameters = new Parameters(http, List.of());
+    RequestBody.of(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getDrainShardMethod(),
             DrainShardRequest.newBuilder().setShardId(shard).build())
         .thenApply(response ->
@@ -94,13 +105,12 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
   }
 
   /** Cancels the drain of a shard, which then gets its share back. */
-  @Delete("/v1/shards/{shard}/drain")
-  @PermissionOf("AdminService/CancelDrain")
-  public CompletableFuture<HttpResponse> cancelDrain(
-      ServiceRequestContext context, @Param("shard") String shard) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> cancelDrain(RestRequest http) {
+    String shard = http.param("shard");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getCancelDrainMethod(),
             CancelDrainRequest.newBuilder().setShardId(shard).build())
         .thenApply(response ->
@@ -110,13 +120,10 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
   }
 
   /** Rebalances the ranges, or only returns the planned moves in a dry run. */
-  @Post("/v1/rebalance")
-  @PermissionOf("AdminService/Rebalance")
-  public CompletableFuture<HttpResponse> rebalance(
-      ServiceRequestContext context, AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
-    boolean dryRun = RequestBody.of(body, List.of("dry_run")).flag("dry_run");
-    return plan(dryRun)
+  private CompletableFuture<RestResponse> rebalance(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
+    boolean dryRun = RequestBody.of(http, List.of("dry_run")).flag("dry_run");
+    return plan(http, dryRun)
         .thenApply(response -> {
           ObjectNode document = Json.object();
           ArrayNode moves = document.putArray("moves");
@@ -135,11 +142,9 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
   }
 
   /** Lists the controllers' recent decisions, newest first. */
-  @Get("/v1/decisions")
-  @Permission(Scope.CLUSTER)
-  public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
-    return plan(true)
+  private CompletableFuture<RestResponse> decisions(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
+    return plan(http, true)
         .thenApply(response -> {
           ObjectNode document = Json.object();
           ArrayNode decisions = document.putArray("decisions");
@@ -155,8 +160,9 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
         });
   }
 
-  private CompletableFuture<RebalanceResponse> plan(boolean dryRun) {
+  private CompletableFuture<RebalanceResponse> plan(RestRequest http, boolean dryRun) {
     return admin.call(
+        http.call(),
         AdminServiceGrpc.getRebalanceMethod(),
         RebalanceRequest.newBuilder().setDryRun(dryRun).build());
   }

@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpData;
+import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Reply;
@@ -17,7 +17,7 @@ import org.tallyring.query.text.MetadataFields;
  * @param ranking the event with the {@code top-k} response document
  * @param label the event with only the response metadata
  */
-record RankingEvent(String id, HttpData ranking, HttpData label) {
+record RankingEvent(String id, ByteString ranking, ByteString label) {
 
   static RankingEvent of(String id, byte[] document, QueryResponse result, Reply reply) {
     ObjectNode label = Json.of(MetadataFields.of(result.getLabel()));
@@ -26,13 +26,13 @@ record RankingEvent(String id, HttpData ranking, HttpData label) {
   }
 
   /** Encodes an error as a {@code failure} event. */
-  static HttpData failure(Throwable failure) {
+  static ByteString failure(Throwable failure) {
     return event("failure", "", Json.bytes(RestErrors.describe(failure)));
   }
 
   /** Jackson writes a document on one line, as the {@code data} field requires. */
-  private static HttpData event(String name, String id, byte[] document) {
+  private static ByteString event(String name, String id, byte[] document) {
     String head = "event: " + name + "\n" + (id.isEmpty() ? "" : "id: " + id + "\n") + "data: ";
-    return HttpData.ofUtf8(head + new String(document, StandardCharsets.UTF_8) + "\n\n");
+    return ByteString.copyFromUtf8(head + new String(document, StandardCharsets.UTF_8) + "\n\n");
   }
 }

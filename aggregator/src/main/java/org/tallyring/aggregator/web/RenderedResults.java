@@ -4,13 +4,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Suppliers;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.RequestHeaders;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Reply;
+import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.plan.RequestChecks;
@@ -26,8 +23,8 @@ final class RenderedResults {
 
   private record Key(QueryRequest request, boolean countsAsStrings) {}
 
-  /** A result as a response body with its ETag, and as the events of a stream. */
-  record Rendered(QueryResponse result, String tag, HttpData json, Supplier<RankingEvent> event) {}
+  /** A result as a response, and as the events of a stream. */
+  record Rendered(QueryResponse result, RestResponse response, Supplier<RankingEvent> event) {}
 
   /** Most documents are outdated within 250 ms, so none needs to survive a garbage collection. */
   private final Cache<Key, Rendered> latest =
@@ -39,17 +36,13 @@ final class RenderedResults {
           .executor(Runnable::run)
           .build();
 
-  /** Returns what responds to a request with given headers, such as If-None-Match. */
-  Function<RequestHeaders, HttpResponse> response(
-      QueryRequest request, QueryResponse result, Reply reply) {
+  RestResponse response(QueryRequest request, QueryResponse result, Reply reply) {
     // These results are computed for each request, and would only evict the others.
     boolean unique =
         request.getKeysCount() > 0
             || RequestChecks.hasRanks(request)
             || RequestChecks.isPaged(request);
-    Rendered rendered = unique ? render(request, result, reply) : shared(request, result, reply);
-    return headers ->
-        new Reply(headers, reply.countsAsStrings()).with(rendered.tag(), rendered.json());
+    return (unique ? render(request, result, reply) : shared(request, result, reply)).response();
   }
 
   /** The comparison is cheap for an open window, whose results share their rows. */
@@ -61,7 +54,7 @@ final class RenderedResults {
       rendered = render(request, result, reply);
       latest.put(key, rendered);
     } else if (rendered.result().getTotal() != result.getTotal()) {
-      latest.put(key, new Rendered(result, rendered.tag(), rendered.json(), rendered.event()));
+      latest.put(key, new Rendered(result, rendered.response(), rendered.event()));
     }
     return rendered;
   }
@@ -72,8 +65,7 @@ final class RenderedResults {
     byte[] json = reply.bytes(document);
     return new Rendered(
         result,
-        tag,
-        HttpData.wrap(json),
+        reply.with(tag, json),
         Suppliers.memoize(() -> RankingEvent.of(tag, json, result, reply)));
   }
 }

@@ -2,74 +2,74 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.Cookie;
-import com.linecorp.armeria.common.CookieBuilder;
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Post;
+import io.netty.handler.codec.http.cookie.CookieHeaderNames;
+import io.netty.handler.codec.http.cookie.DefaultCookie;
+import io.netty.handler.codec.http.cookie.ServerCookieEncoder;
 import java.util.List;
-import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
-import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.MethodPolicy;
+import org.tallyring.access.RequiredPermission;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.Permission;
 import org.tallyring.aggregator.web.http.RequestBody;
-import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestCredentials;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 
 /** The routes for the web UI's browser session. */
-record SessionResource(Authenticator authenticator) {
+final class SessionResource {
 
-  private static final String SAME_SITE = "Strict";
+  /** A body has only a token, which must also fit into a header. */
+  private static final MethodPolicy LOGIN =
+      MethodPolicy.of(RequiredPermission.ANONYMOUS).limitedTo(64 << 10);
+
+  void addTo(Routes routes) {
+    routes.add(
+        "GET /v1/session",
+        Routes.needing(RequiredPermission.AUTHENTICATED),
+        Routes.immediate(this::describe));
+    routes.add("POST /v1/session", LOGIN, Routes.immediate(this::begin));
+    routes.add("DELETE /v1/session", LOGIN, Routes.immediate(this::end));
+  }
 
   /** Returns the caller's name and grants. */
-  @Get("/v1/session")
-  @Permission(Scope.AUTHENTICATED)
-  public HttpResponse describe(ServiceRequestContext context) {
-    return new Parameters(context, List.of())
-        .reply()
-        .with(document(RestAuthorizer.callerOf(context)));
+  private RestResponse describe(RestRequest http) {
+    return new Parameters(http, List.of()).reply().with(document(http.caller()));
   }
 
   /** Logs in: validates a token and stores it in a cookie. */
-  @Post("/v1/session")
-  @Permission(Scope.ANONYMOUS)
-  public HttpResponse begin(ServiceRequestContext context, AggregatedHttpRequest body) {
-    Parameters parameters = new Parameters(context, List.of());
-    String token = RequestBody.of(body, List.of("token")).required("token");
-    Caller caller = authenticator.identify("Bearer " + token, null);
+  private RestResponse begin(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
+    String token = RequestBody.of(http, List.of("token")).required("token");
+    http.call().authenticate("Bearer " + token);
     // Without authentication any string gets here, and a cookie cannot hold every character.
     if (!token.matches("[\\p{Graph}&&[^\",;\\\\]]*")) {
       throw Parameters.bad(
           "token", "malformed (expected: a token of tally token create, or a JWT)");
     }
-    return withCookie(parameters.reply().with(document(caller)), cookie(context, token).build());
+    return parameters.reply().with(document(http.caller())).with("set-cookie", cookie(http, token));
   }
 
   /** Logs out by expiring the cookie. */
-  @Delete("/v1/session")
-  @Permission(Scope.ANONYMOUS)
-  public HttpResponse end(ServiceRequestContext context) {
-    return withCookie(
-        new Parameters(context, List.of()).reply().with(Json.object()),
-        cookie(context, "").maxAge(0).build());
+  private RestResponse end(RestRequest http) {
+    return new Parameters(http, List.of())
+        .reply()
+        .with(Json.object())
+        .with("set-cookie", cookie(http, ""));
   }
 
-  private static HttpResponse withCookie(HttpResponse response, Cookie cookie) {
-    return response.mapHeaders(headers ->
-        headers.toBuilder().add(HttpHeaderNames.SET_COOKIE, cookie.toSetCookieHeader()).build());
-  }
-
-  private static CookieBuilder cookie(ServiceRequestContext context, String value) {
-    return Cookie.builder(RestAuthorizer.COOKIE, value)
-        .path("/")
-        .httpOnly(true)
-        .secure(context.sslSession() != null)
-        .sameSite(SAME_SITE);
+  /** An empty token expires the cookie. */
+  private static String cookie(RestRequest http, String token) {
+    var cookie = new DefaultCookie(RestCredentials.COOKIE, token);
+    cookie.setPath("/");
+    cookie.setHttpOnly(true);
+    cookie.setSecure(http.call().transport().tlsSession() != null);
+    cookie.setSameSite(CookieHeaderNames.SameSite.Strict);
+    if (token.isEmpty()) {
+      cookie.setMaxAge(0);
+    }
+    return ServerCookieEncoder.STRICT.encode(cookie);
   }
 
   private static ObjectNode document(Caller caller) {

@@ -2,25 +2,19 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.MethodPolicy.Lifetime;
+import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.SnapshotAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.Permission;
-import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
-import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -33,38 +27,53 @@ import org.tallyring.proto.v1.SnapshotInfo;
 /** The routes for named snapshots. Create and restore have no timeout, and respond when done. */
 record SnapshotsResource(ForwardedAdminService admin) {
 
+  void addTo(Routes routes) {
+    routes.add("GET /v1/snapshots", AdminServiceGrpc.getListSnapshotsMethod(), this::list);
+    // The handler checks the role, because the body names the namespace.
+    routes.add(
+        "POST /v1/snapshots",
+        Routes.needing(RequiredPermission.AUTHENTICATED).lasting(Lifetime.LONG),
+        this::create);
+    routes.add(
+        "POST /v1/snapshots/{snapshot}/restore",
+        AdminServiceGrpc.getRestoreSnapshotMethod(),
+        this::restore);
+    routes.add(
+        "DELETE /v1/snapshots/{snapshot}",
+        AdminServiceGrpc.getDeleteSnapshotMethod(),
+        this::delete);
+  }
+
   /**
    * Lists the snapshots that the caller may see. An incomplete one is in progress or was
    * interrupted.
    */
-  @Get("/v1/snapshots")
-  @PermissionOf("AdminService/ListSnapshots")
-  public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
     return admin
-        .call(AdminServiceGrpc.getListSnapshotsMethod(), ListSnapshotsRequest.getDefaultInstance())
+        .call(
+            http.call(),
+            AdminServiceGrpc.getListSnapshotsMethod(),
+            ListSnapshotsRequest.getDefaultInstance())
         .thenApply(response -> {
           ObjectNode document = Json.object();
           ArrayNode snapshots = document.putArray("snapshots");
-          SnapshotAccess.visibleTo(RestAuthorizer.callerOf(context), response.getSnapshotsList())
+          SnapshotAccess.visibleTo(http.caller(), response.getSnapshotsList())
               .forEach(each -> write(snapshots.addObject(), each));
           return parameters.reply().with(document);
         });
   }
 
   /** Takes a snapshot of a namespace without stopping writes. */
-  @Post("/v1/snapshots")
-  @Permission(Scope.AUTHENTICATED) // The role is checked below: the body names the namespace.
-  public CompletableFuture<HttpResponse> create(
-      ServiceRequestContext context, AggregatedHttpRequest request) {
-    Parameters parameters = new Parameters(context, List.of());
-    RequestBody body = RequestBody.of(request, List.of("name", "namespace"));
+  private CompletableFuture<RestResponse> create(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of());
+    RequestBody body = RequestBody.of(http, List.of("name", "namespace"));
     String given = body.text("namespace");
     String namespace = given == null ? Namespaces.DEFAULT : given;
-    RestAuthorizer.require(context, Role.ADMIN, namespace);
-    context.clearRequestTimeout();
+    http.require(Role.ADMIN, namespace);
     return admin
         .callForLast(
+            http.call(),
             AdminServiceGrpc.getCreateSnapshotMethod(),
             CreateSnapshotRequest.newBuilder()
                 .setName(body.required("name"))
@@ -78,18 +87,14 @@ record SnapshotsResource(ForwardedAdminService admin) {
   }
 
   /** Restores a snapshot into a namespace, atomically. */
-  @Post("/v1/snapshots/{snapshot}/restore")
-  @PermissionOf("AdminService/RestoreSnapshot")
-  public CompletableFuture<HttpResponse> restore(
-      ServiceRequestContext context,
-      @Param("snapshot") String name,
-      AggregatedHttpRequest request) {
-    Parameters parameters = new Parameters(context, List.of());
-    RequestBody body = RequestBody.of(request, List.of("namespace"));
-    context.clearRequestTimeout();
+  private CompletableFuture<RestResponse> restore(RestRequest http) {
+    String name = http.param("snapshot");
+    Parameters parameters = new Parameters(http, List.of());
+    RequestBody body = RequestBody.of(http, List.of("namespace"));
     String into = body.text("namespace");
     return admin
         .callForLast(
+            http.call(),
             AdminServiceGrpc.getRestoreSnapshotMethod(),
             RestoreSnapshotRequest.newBuilder()
                 .setName(name)
@@ -107,16 +112,15 @@ record SnapshotsResource(ForwardedAdminService admin) {
   }
 
   /** Deletes a snapshot; namespaces restored from it stay. */
-  @Delete("/v1/snapshots/{snapshot}")
-  @PermissionOf("AdminService/DeleteSnapshot")
-  public CompletableFuture<HttpResponse> delete(
-      ServiceRequestContext context, @Param("snapshot") String name) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> delete(RestRequest http) {
+    String name = http.param("snapshot");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getDeleteSnapshotMethod(),
             DeleteSnapshotRequest.newBuilder()
-                .setName(SnapshotAccess.deletableBy(RestAuthorizer.callerOf(context), name))
+                .setName(SnapshotAccess.deletableBy(http.caller(), name))
                 .build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }

@@ -1,7 +1,6 @@
 package org.tallyring.aggregator.web;
 
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpResponseWriter;
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +25,7 @@ final class TopKStream implements QueryWatches.Watcher {
           Status.Code.FAILED_PRECONDITION,
           Status.Code.OUT_OF_RANGE);
 
-  private final HttpResponseWriter response;
+  private final ServerSentEvents response;
   private final Function<QueryResponse, RankingEvent> events;
   private String sentId;
   private long sentAtNanos;
@@ -41,7 +40,7 @@ final class TopKStream implements QueryWatches.Watcher {
    * @param knownId the id of the ranking that the client already has; empty if it has none
    */
   TopKStream(
-      HttpResponseWriter response, Function<QueryResponse, RankingEvent> events, String knownId) {
+      ServerSentEvents response, Function<QueryResponse, RankingEvent> events, String knownId) {
     this.response = response;
     this.events = events;
     this.sentId = knownId;
@@ -79,12 +78,10 @@ final class TopKStream implements QueryWatches.Watcher {
     return System.nanoTime() - sentAtNanos >= LABEL_INTERVAL_NANOS;
   }
 
-  private void send(HttpData event) {
+  private void send(ByteString event) {
     sentAtNanos = System.nanoTime();
     inFlight = true;
-    if (response.tryWrite(event)) {
-      response.whenConsumed().thenRun(this::onConsumed);
-    }
+    response.write(event.toByteArray(), this::onConsumed);
   }
 
   private synchronized void onConsumed() {

@@ -1,15 +1,14 @@
 package org.tallyring.aggregator.web;
 
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Post;
 import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.UpgradeRequest;
 import org.tallyring.proto.v1.UpgradeResponse;
@@ -17,23 +16,25 @@ import org.tallyring.proto.v1.UpgradeResponse;
 /** The routes that hold and switch the storage format. */
 record UpgradeResource(ForwardedAdminService admin) {
 
-  @Post("/v1/upgrade/hold")
-  @PermissionOf("AdminService/HoldUpgrade")
-  public CompletableFuture<HttpResponse> hold(ServiceRequestContext context) {
-    return call(context, AdminServiceGrpc.getHoldUpgradeMethod());
+  void addTo(Routes routes) {
+    routes.add("POST /v1/upgrade/hold", AdminServiceGrpc.getHoldUpgradeMethod(), this::hold);
+    routes.add(
+        "POST /v1/upgrade/finalize", AdminServiceGrpc.getFinalizeUpgradeMethod(), this::finish);
   }
 
-  @Post("/v1/upgrade/finalize")
-  @PermissionOf("AdminService/FinalizeUpgrade")
-  public CompletableFuture<HttpResponse> finish(ServiceRequestContext context) {
-    return call(context, AdminServiceGrpc.getFinalizeUpgradeMethod());
+  private CompletableFuture<RestResponse> hold(RestRequest http) {
+    return call(http, AdminServiceGrpc.getHoldUpgradeMethod());
   }
 
-  private CompletableFuture<HttpResponse> call(
-      ServiceRequestContext context, MethodDescriptor<UpgradeRequest, UpgradeResponse> method) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> finish(RestRequest http) {
+    return call(http, AdminServiceGrpc.getFinalizeUpgradeMethod());
+  }
+
+  private CompletableFuture<RestResponse> call(
+      RestRequest http, MethodDescriptor<UpgradeRequest, UpgradeResponse> method) {
+    Parameters parameters = new Parameters(http, List.of());
     return admin
-        .call(method, UpgradeRequest.getDefaultInstance())
+        .call(http.call(), method, UpgradeRequest.getDefaultInstance())
         .thenApply(response ->
             Json.object()
                 .put("storage_format", response.getStorageFormat())

@@ -1,16 +1,14 @@
 package org.tallyring.aggregator.web;
 
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Get;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.UsageAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
-import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetUsageRequest;
@@ -19,11 +17,13 @@ import org.tallyring.query.text.MessageDocument;
 /** The route of the usage report. Its fields are those of the RPC; unset ones are omitted. */
 record UsageResource(ForwardedAdminService admin) {
 
+  void addTo(Routes routes) {
+    routes.add("GET /v1/usage", AdminServiceGrpc.getGetUsageMethod(), this::usage);
+  }
+
   /** Heap and disk by namespace, metric and kind. */
-  @Get("/v1/usage")
-  @PermissionOf("AdminService/GetUsage")
-  public CompletableFuture<HttpResponse> usage(ServiceRequestContext context) {
-    Parameters parameters = new Parameters(context, List.of("namespace", "limit"));
+  private CompletableFuture<RestResponse> usage(RestRequest http) {
+    Parameters parameters = new Parameters(http, List.of("namespace", "limit"));
     GetUsageRequest.Builder request = GetUsageRequest.newBuilder();
     String namespace = parameters.text("namespace");
     if (namespace != null) {
@@ -36,8 +36,9 @@ record UsageResource(ForwardedAdminService admin) {
 
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getGetUsageMethod(),
-            UsageAccess.permitted(RestAuthorizer.callerOf(context), request.build()))
+            UsageAccess.permitted(http.caller(), request.build()))
         .thenApply(usage ->
             parameters.reply().with(Json.of(MessageDocument.of(usage)).without("range_ids")));
   }

@@ -2,14 +2,6 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Post;
-import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -17,8 +9,10 @@ import java.util.stream.Stream;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.PermissionOf;
 import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.event.WebhookFields;
 import org.tallyring.proto.namespace.DefinitionField;
@@ -37,14 +31,32 @@ record WebhooksResource(ForwardedAdminService admin) {
       Stream.concat(DefinitionField.names(WebhookFields.ALL).stream(), Stream.of("secret"))
           .toList();
 
+  void addTo(Routes routes) {
+    routes.add(
+        "GET /v1/namespaces/{namespace}/webhooks",
+        AdminServiceGrpc.getListWebhooksMethod(),
+        this::list);
+    routes.add(
+        "PUT /v1/namespaces/{namespace}/webhooks/{webhook}",
+        AdminServiceGrpc.getSetWebhookMethod(),
+        this::put);
+    routes.add(
+        "POST /v1/namespaces/{namespace}/webhooks/{webhook}/test",
+        AdminServiceGrpc.getTestWebhookMethod(),
+        this::test);
+    routes.add(
+        "DELETE /v1/namespaces/{namespace}/webhooks/{webhook}",
+        AdminServiceGrpc.getDeleteWebhookMethod(),
+        this::delete);
+  }
+
   /** Lists a namespace's webhooks with their delivery status. */
-  @Get("/v1/namespaces/{namespace}/webhooks")
-  @PermissionOf("AdminService/ListWebhooks")
-  public CompletableFuture<HttpResponse> list(
-      ServiceRequestContext context, @Param("namespace") String namespace) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> list(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getListWebhooksMethod(),
             ListWebhooksRequest.newBuilder().setNamespace(namespace).build())
         .thenApply(response -> {
@@ -56,22 +68,18 @@ record WebhooksResource(ForwardedAdminService admin) {
   }
 
   /** Adds a webhook, or replaces the one with the same name. Returns its secret. */
-  @Put("/v1/namespaces/{namespace}/webhooks/{webhook}")
-  @PermissionOf("AdminService/SetWebhook")
-  public CompletableFuture<HttpResponse> put(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("webhook") String name,
-      AggregatedHttpRequest request) {
-    Parameters parameters = new Parameters(context, List.of());
-    RequestBody body = RequestBody.of(request, FIELDS);
+  private CompletableFuture<RestResponse> put(RestRequest http) {
+    String namespace = http.param("namespace");
+    String name = http.param("webhook");
+    Parameters parameters = new Parameters(http, List.of());
+    RequestBody body = RequestBody.of(http, FIELDS);
     SetWebhookRequest set =
         WebhookFields.parse(name, body)
             .setNamespace(namespace)
             .setSecret(Objects.requireNonNullElse(body.text("secret"), ""))
             .build();
     return admin
-        .call(AdminServiceGrpc.getSetWebhookMethod(), set)
+        .call(http.call(), AdminServiceGrpc.getSetWebhookMethod(), set)
         .thenApply(response ->
             parameters
                 .reply()
@@ -83,15 +91,13 @@ record WebhooksResource(ForwardedAdminService admin) {
   }
 
   /** Sends a test message. A receiver's failure is part of the result, not an error. */
-  @Post("/v1/namespaces/{namespace}/webhooks/{webhook}/test")
-  @PermissionOf("AdminService/TestWebhook")
-  public CompletableFuture<HttpResponse> test(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("webhook") String name) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> test(RestRequest http) {
+    String namespace = http.param("namespace");
+    String name = http.param("webhook");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getTestWebhookMethod(),
             TestWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build())
         .thenApply(response -> {
@@ -106,15 +112,13 @@ record WebhooksResource(ForwardedAdminService admin) {
         });
   }
 
-  @Delete("/v1/namespaces/{namespace}/webhooks/{webhook}")
-  @PermissionOf("AdminService/DeleteWebhook")
-  public CompletableFuture<HttpResponse> delete(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      @Param("webhook") String name) {
-    Parameters parameters = new Parameters(context, List.of());
+  private CompletableFuture<RestResponse> delete(RestRequest http) {
+    String namespace = http.param("namespace");
+    String name = http.param("webhook");
+    Parameters parameters = new Parameters(http, List.of());
     return admin
         .call(
+            http.call(),
             AdminServiceGrpc.getDeleteWebhookMethod(),
             DeleteWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build())
         .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));

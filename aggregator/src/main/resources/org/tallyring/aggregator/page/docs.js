@@ -54,7 +54,7 @@ class ApiPage extends Component {
     return main({ warning },
       element("h1", {}, "REST API"),
       element("p", { class: "muted" }, "Each route has a ", element("code", {}, "curl"), " command for this server. See also the ",
-        anchor("openapi.json", "OpenAPI document"), ", the ", anchor("docs/", "gRPC console"), " and the ", anchor("metrics", "Prometheus metrics"), "."),
+        anchor("openapi.json", "OpenAPI document"), " and the ", anchor("metrics", "Prometheus metrics"), "."),
       element("div", { id: "routes" }, api && sections(api)));
   }
 }

@@ -114,7 +114,7 @@ final class CollectedResponsesTest {
     var _ = run(topOfCurrentHour().addInclude("clicks").build());
 
     assertThat(maxAge).hasValue(-1);
-    assertThat(responses.has("top")).isFalse();
+    assertThat(responses.find("top", maxAge::set)).isNull();
   }
 
   @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.CommonPools;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -45,7 +44,7 @@ final class CancelledCallsTest {
   private static final WindowSelector ALL_TIME =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
   private static final Pattern CONTEXTS =
-      Pattern.compile("(\\d+) +\\d+ +com.linecorp.armeria.\\S+DefaultServiceRequestContext\\s");
+      Pattern.compile("(\\d+) +\\d+ +org.tallyring.aggregator.port.GrpcExchange\\s");
 
   private RunningAggregator running;
   private long timeoutMillis = TimeUnit.HOURS.toMillis(1);
@@ -132,7 +131,7 @@ final class CancelledCallsTest {
     awaitServer();
     int before = reachableRequests();
     CompletableFuture<Void> resumed = new CompletableFuture<>();
-    CommonPools.workerGroup().forEach(loop -> loop.execute(resumed::join));
+    running.aggregator.eventLoops().forEach(loop -> loop.execute(resumed::join));
     try {
       expire(kind, 100);
     } finally {
@@ -161,7 +160,7 @@ final class CancelledCallsTest {
   void aBacklogOfExpiredCallsIsReadInSmallParts() {
     awaitServer();
     CompletableFuture<Void> resumed = new CompletableFuture<>();
-    CommonPools.workerGroup().forEach(loop -> loop.execute(resumed::join));
+    running.aggregator.eventLoops().forEach(loop -> loop.execute(resumed::join));
     try {
       for (int round = 0; round < 30; round++) {
         expire("write", 100);
@@ -173,7 +172,7 @@ final class CancelledCallsTest {
         HealthGrpc.newFutureStub(running.channel).check(HealthCheckRequest.getDefaultInstance());
     int mostTasks = 0;
     while (!last.isDone()) {
-      for (EventExecutor loop : CommonPools.workerGroup()) {
+      for (EventExecutor loop : running.aggregator.eventLoops()) {
         mostTasks = Math.max(mostTasks, ((SingleThreadEventExecutor) loop).pendingTasks());
       }
     }

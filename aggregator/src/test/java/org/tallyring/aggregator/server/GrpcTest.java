@@ -557,7 +557,7 @@ final class GrpcTest {
                     end.complete(null);
                   }
                 });
-    // 12 MB in total, more than Armeria's default request size limit.
+    // 12 MB in total, more than the limit of one message.
     ByteString keys = ByteString.copyFrom(new byte[60_000]);
     for (int i = 1; i <= 200; i++) {
       batches.onNext(

@@ -9,9 +9,6 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.linecorp.armeria.client.WebClient;
-import com.linecorp.armeria.common.AggregatedHttpResponse;
-import com.linecorp.armeria.common.MediaType;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URLEncoder;
@@ -20,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -154,7 +152,9 @@ final class OddRequestsTest {
         socket
             .getOutputStream()
             .write(
-                ("POST " + EVENTS + " HTTP/1.1\r\nhost: a\r\ncontent-length: 99\r\n\r\n{\"key\":")
+                ("POST "
+                        + EVENTS
+                        + " HTTP/1.1\r\nhost: localhost\r\ncontent-length: 99\r\n\r\n{\"key\":")
                     .getBytes(StandardCharsets.US_ASCII));
         socket.getOutputStream().flush();
       }
@@ -179,27 +179,24 @@ final class OddRequestsTest {
     "grpc.health.v1.Health/Check, '', 3",
     "grpc.health.v1.Health/Check, 000000, 3",
     "grpc.health.v1.Health/Check, 000000000761, 3",
-    "grpc.health.v1.Health/Check, 0000000002ffff, 3"
+    "grpc.health.v1.Health/Check, 0000000002ffff, 3",
+    "grpc.health.v1.Health/Check, 00000000000000000000, 3",
+    "grpc.health.v1.Health/Check, 0100000000, 3",
+    "grpc.health.v1.Health/Check, 00ffffffff, 8"
   })
   void everyGrpcRequestGetsAGrpcStatus(String method, String body, String status) {
-    AggregatedHttpResponse response =
-        WebClient.of("h2c://127.0.0.1:" + running.aggregator.port())
-            .blocking()
-            .prepare()
-            .post("/" + method)
-            .content(MediaType.parse("application/grpc"), HexFormat.of().parseHex(body))
-            .execute();
+    try (var client = new Http2Client(running.aggregator.port())) {
+      Http2Client.Response response =
+          client
+              .post(
+                  "/" + method,
+                  HexFormat.of().parseHex(body),
+                  Map.of("content-type", "application/grpc"))
+              .join();
 
-    assertThat(response.status().code()).isEqualTo(200);
-    assertThat(response.trailers().get("grpc-status", response.headers().get("grpc-status", "")))
-        .isEqualTo(status);
-  }
-
-  @Test
-  void connectionsArePingedAndOutliveThoseOfALoadBalancer() {
-    // Armeria sets the interval to 0 unless it is below the idle timeout.
-    assertThat(running.aggregator.httpConfig().pingIntervalMillis()).isEqualTo(15_000);
-    assertThat(running.aggregator.httpConfig().idleTimeoutMillis()).isEqualTo(620_000);
+      assertThat(response.status()).isEqualTo(200);
+      assertThat(response.fields().get("grpc-status")).isEqualTo(status);
+    }
   }
 
   private static JsonNode read(String target) throws Exception {

@@ -128,13 +128,12 @@ final class OverloadTest {
             sendFlood(50);
             return running.admission.isShedding();
           });
-      // Only a response that has bypassed Armeria lacks the date.
       await()
           .pollInSameThread()
           .until(() -> {
             sendFlood(50);
             rejection.set(exchange(connection, write("default", "rest")));
-            return !requireNonNull(rejection.get()).contains("date:");
+            return requireNonNull(rejection.get()).startsWith("http/1.1 429");
           });
 
       assertThat(rejection.get())
@@ -210,6 +209,17 @@ final class OverloadTest {
     assertThat(requireNonNull(call.getDeadline()).isExpired())
         .as("it ended before its deadline")
         .isFalse();
+  }
+
+  @Test
+  void theWriteOfARestCallerThatNeverWaitsReachesTheShard() throws Exception {
+    for (int i = 0; i < 10; i++) {
+      String key = "sent-" + i;
+      try (Socket connection = connect()) {
+        connection.getOutputStream().write(write("default", key).getBytes(US_ASCII));
+      }
+      await().until(() -> received.containsKey(key));
+    }
   }
 
   @Test

@@ -27,7 +27,7 @@ final class PagesTest {
   private static final Pattern REFERENCE =
       Pattern.compile("(?:src|href)=\"([^\"]+)\"|from \"([^\"]+)\"");
 
-  private static final Set<String> OTHER_ROUTES = Set.of("/docs/", "/metrics", "/top-k");
+  private static final Set<String> OTHER_ROUTES = Set.of("/metrics", "/top-k");
 
   private static RunningAggregator running;
 

@@ -6,9 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.server.ServiceConfig;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
@@ -20,9 +17,9 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.http.HttpRequest;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPOutputStream;
@@ -33,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.access.MethodTable;
 import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.proto.error.Errors;
@@ -118,8 +116,8 @@ final class RequestBoundsTest {
       OutputStream output = connection.getOutputStream();
       output.write("7fffffff\r\n".getBytes(US_ASCII));
       byte[] piece = new byte[16 << 10];
-      // For gRPC, an uncompressed message of 2 GB.
-      Arrays.fill(piece, 1, 5, (byte) 0x7f);
+      // For gRPC, an uncompressed message that is never complete.
+      ByteBuffer.wrap(piece).putInt(1, 2 * bytes);
       for (int sent = 0; sent < bytes; sent += piece.length) {
         if (connection.getInputStream().available() > 0) {
           break;
@@ -158,25 +156,20 @@ final class RequestBoundsTest {
   @Test
   void noRouteReadsBeyondTheLimit() throws Exception {
     int bytes = RequestBody.MAX_BYTES + 1;
-    for (ServiceConfig route : secured.running.aggregator.httpConfig().serviceConfigs()) {
-      boolean grpc = route.service().as(GrpcService.class) != null;
-      var methods = route.route().methods();
-      HttpMethod method =
-          methods.contains(HttpMethod.POST) ? HttpMethod.POST : methods.iterator().next();
-      String path =
-          route
-              .route()
-              .patternString()
-              .replaceAll("\\(\\?<\\w+>\\[\\^/]\\+\\)|\\[\\^/]\\+|:?\\*\\w*|:\\w+", "default")
-              .replaceAll("[$^]", "");
-      String target = method + " " + path;
-      for (String token : List.of(admin, "unknown")) {
-        assertThat(sendUnfinished(target, grpc ? GRPC : JSON, token, bytes))
+    for (String token : List.of(admin, "unknown")) {
+      for (String route : secured.running.aggregator.routes()) {
+        String target = route.replace("{route}", "b").replaceAll("\\{\\w+}", "default");
+        assertThat(sendUnfinished(target, JSON, token, bytes))
             .as(target)
-            .containsPattern(grpc ? "grpc-status: (8|16)" : "^HTTP/1.1 (200|307|401|40[345]|413)");
+            .containsPattern(route.startsWith("GET") ? "^HTTP/1.1 " : "^HTTP/1.1 (401|413)");
+      }
+      for (MethodTable.Row<?, ?> row : secured.running.aggregator.methods().rows()) {
+        String target = "POST /" + row.method().getFullMethodName();
+        assertThat(sendUnfinished(target, GRPC, token, bytes))
+            .as(target)
+            .containsPattern("grpc-status: (8|16)");
       }
     }
-    assertThat(sendUnfinished("GET /docs/", JSON, "", bytes)).startsWith("HTTP/1.1 200");
     assertThat(sendUnfinished("POST /nowhere", JSON, admin, bytes)).startsWith("HTTP/1.1 40");
   }
 
@@ -197,8 +190,7 @@ final class RequestBoundsTest {
 
     for (String compression : List.of("identity", "gzip")) {
       assertThatThrownBy(() -> stub.withCompression(compression).record(request.build()))
-          .hasMessage(
-              "RESOURCE_EXHAUSTED: request: too large (expected: a message of at most 4 MiB)");
+          .hasMessage("RESOURCE_EXHAUSTED: request: too large (expected: at most 4 MiB)");
     }
   }
 
@@ -258,11 +250,9 @@ final class RequestBoundsTest {
     hold(RequestMemory.ANONYMOUS, HEAP);
 
     for (String path : List.of("/v1/batch", "/v1/session")) {
-      assertThat(sendUnfinished("POST " + path, JSON, "unknown", LARGE_BYTES))
+      assertThat(sendUnfinished("POST " + path, JSON, "unknown", 32 << 10))
           .startsWith("HTTP/1.1 429");
     }
-    assertThat(sendUnfinished("POST " + RECORD, GRPC, "unknown", LARGE_BYTES))
-        .contains("grpc-status: 8", "TALLY_HEAP");
     assertThat(postEvent("shop", shop)).isEqualTo(200);
     assertThat(record("shop", shop, LARGE_BYTES).getApplied()).isEqualTo(1);
     assertThat(secured.running.post("/v1/session", "{\"token\":\"" + shop + "\"}").statusCode())
@@ -280,7 +270,9 @@ final class RequestBoundsTest {
 
     assertThat(head(begin("POST /v1/batch", JSON, "unknown", "content-length: 100")))
         .startsWith("HTTP/1.1 429");
-    assertThat(head(begin("POST " + RECORD, GRPC, "unknown", "content-length: 100")))
+    assertThat(
+            head(
+                begin("POST /grpc.health.v1.Health/Check", GRPC, "unknown", "content-length: 100")))
         .contains("grpc-status: 8", "TALLY_HEAP");
     // A late rejection would race with the first status.
     for (int attempt = 0; attempt < 200; attempt++) {

@@ -130,7 +130,6 @@ final class RestTest {
         "/top-k?window=hour&k=             | BAD_PARAMETER | k: no value (expected: a value in percent-encoded UTF-8)",
         "/top-k?window=hour&k=1&k=2        | BAD_PARAMETER | k: given more than once",
         "/top-k?window=hour&limit=3        | BAD_PARAMETER | limit: unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, key, prefix, contains, search, except, filter_scope, by, step, top, include, score, keys, compare, k, order, zeros, ties, allow_partial, require_complete, format, spreadsheet, numbers)",
-        "/top-k?window=hour&               | BAD_PARAMETER | : unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, key, prefix, contains, search, except, filter_scope, by, step, top, include, score, keys, compare, k, order, zeros, ties, allow_partial, require_complete, format, spreadsheet, numbers)",
         "/top-k?window=hour&last=24h       | BAD_WINDOW    | last: 24h (expected: either last or window, not both)",
         "/top-k?last=0                     | BAD_WINDOW    | last: 0 (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=59s                   | BAD_WINDOW    | last: PT59S (expected: 1m, the metric's base resolution, to 400 days)",
@@ -485,7 +484,7 @@ final class RestTest {
   }
 
   @Test
-  void healthMetricsAndDocumentationAreServed() throws Exception {
+  void healthAndMetricsAreServed() throws Exception {
     assertThat(running.get("/livez").body())
         .isEqualTo(
             """
@@ -507,9 +506,6 @@ final class RestTest {
         .contains("tallyring_topk_request_duration_seconds_count{kind=\"final\",outcome=\"ok\"}");
     assertThat(metrics.lines().filter(line -> !line.startsWith("#")))
         .allMatch(line -> line.startsWith("tallyring_"));
-    assertThat(running.get("/docs/").statusCode()).isEqualTo(200);
-    assertThat(running.get("/docs/specification.json").body())
-        .contains("Returns the K keys with the highest counts of a metric in one window");
   }
 
   private static void assertError(

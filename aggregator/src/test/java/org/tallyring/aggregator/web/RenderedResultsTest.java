@@ -2,8 +2,6 @@ package org.tallyring.aggregator.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.RequestHeaders;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.web.http.Reply;
 import org.tallyring.proto.v1.Dimension;
@@ -26,7 +24,7 @@ final class RenderedResultsTest {
     return results.shared(
         QueryRequest.newBuilder().setRankKeys(true).setK(k).build(),
         result.build(),
-        new Reply(RequestHeaders.of(HttpMethod.GET, "/top-k"), strings));
+        new Reply(strings));
   }
 
   @Test
@@ -34,7 +32,7 @@ final class RenderedResultsTest {
     var first = render(10, 7, 0, false);
     render(20, 8, 0, false);
 
-    assertThat(render(10, 7, 0, true).json().toStringUtf8()).contains("\"count\":\"7\"");
+    assertThat(render(10, 7, 0, true).response().body()).asString().contains("\"count\":\"7\"");
     assertThat(render(10, 7, 0, false)).isSameAs(first);
   }
 
@@ -43,7 +41,9 @@ final class RenderedResultsTest {
     var first = render(10, 7, 0, false);
     var later = render(10, 7, 5, false);
 
-    assertThat(later.json().toStringUtf8()).contains("1970-01-01T00:00:05Z");
-    assertThat(later.tag()).isEqualTo(first.tag()).isNotEqualTo(render(10, 8, 5, false).tag());
+    assertThat(later.response().body()).asString().contains("1970-01-01T00:00:05Z");
+    assertThat(later.response().headers().get("etag"))
+        .isEqualTo(first.response().headers().get("etag"))
+        .isNotEqualTo(render(10, 8, 5, false).response().headers().get("etag"));
   }
 }

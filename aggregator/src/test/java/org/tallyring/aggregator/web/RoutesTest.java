@@ -3,35 +3,29 @@ package org.tallyring.aggregator.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.linecorp.armeria.server.annotation.Delete;
-import com.linecorp.armeria.server.annotation.Get;
-import com.linecorp.armeria.server.annotation.Patch;
-import com.linecorp.armeria.server.annotation.Post;
-import com.linecorp.armeria.server.annotation.Put;
-import com.tngtech.archunit.core.domain.JavaMethod;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.annotation.Annotation;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.aggregator.web.http.Json;
-import org.tallyring.testkit.MainClasses;
 
 /** Checks that the server, the OpenAPI document and the manual have the same routes. */
 public final class RoutesTest {
 
-  /** Served by a library and not JSON, so it appears only in the manual. */
+  /** It is not JSON, so it appears only in the manual. */
   private static final String METRICS = "GET /metrics";
 
   private static final Pattern IN_MANUAL =
@@ -91,44 +85,24 @@ public final class RoutesTest {
     return routes;
   }
 
-  public static Set<String> served() {
-    Set<String> routes = new TreeSet<>();
-    new ClassFileImporter()
-        .importUrls(MainClasses.in("aggregator.web")).stream()
-            .flatMap(type -> type.getMethods().stream())
-            .forEach(method -> {
-              add(routes, method, Get.class, Get::value);
-              add(routes, method, Post.class, Post::value);
-              add(routes, method, Put.class, Put::value);
-              add(routes, method, Patch.class, Patch::value);
-              add(routes, method, Delete.class, Delete::value);
-            });
+  private static Set<String> served() {
+    try (AggregatorServer server =
+        AggregatorServer.start(
+            new AggregatorConfig(
+                "127.0.0.1",
+                0,
+                List.of("127.0.0.1:1"),
+                InstantSource.system(),
+                new PrometheusMeterRegistry(PrometheusConfig.DEFAULT)))) {
+      return apiRoutes(server);
+    }
+  }
+
+  /** Returns the routes without the files of the web UI and without the metrics. */
+  public static Set<String> apiRoutes(AggregatorServer server) {
+    Set<String> routes = new TreeSet<>(server.routes());
+    Pages.FILES.keySet().forEach(path -> routes.remove("GET " + path));
+    routes.remove(METRICS);
     return routes;
-  }
-
-  private static <A extends Annotation> void add(
-      Set<String> routes, JavaMethod method, Class<A> type, Function<A, String> path) {
-    method
-        .tryGetAnnotationOfType(type)
-        .ifPresent(route -> {
-          List<String> paths =
-              Arrays.stream(
-                      method
-                          .reflect()
-                          .getAnnotationsByType(com.linecorp.armeria.server.annotation.Path.class))
-                  .map(each -> each.value())
-                  .toList();
-          for (String each : paths.isEmpty() ? List.of(path.apply(route)) : paths) {
-            routes.add(type.getSimpleName().toUpperCase(Locale.ROOT) + " " + template(each));
-          }
-        });
-  }
-
-  /** Converts a regex route to a template with names in braces. */
-  private static String template(String path) {
-    return path.replaceAll("^regex:\\^|\\$$", "")
-        .replaceAll("\\(\\?<(\\w+)>\\[\\^/]\\+\\)", "{$1}")
-        .replaceAll("\\(\\?:.+\\)", "{route}")
-        .replace("[^/]+", "{key}");
   }
 }

@@ -35,18 +35,19 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
   static final Duration MAX_DELAY = Duration.ofMillis(5);
 
   private final DirectMethods methods;
-  private final BiConsumer<String, Object> authorize;
+  private final BiConsumer<MethodDescriptor<?, ?>, Object> authorize;
   private final Supplier<Scheduler> writers;
 
   /**
    * Creates the service.
    *
-   * @param authorize takes a method's full name and a request, and throws if the caller may not
-   *     make that call
+   * @param authorize takes a method and a request, and throws if the caller may not make that call
    * @param writers chooses, on the thread of a call, where its messages are written in order
    */
   public ReadRoundService(
-      DirectMethods methods, BiConsumer<String, Object> authorize, Supplier<Scheduler> writers) {
+      DirectMethods methods,
+      BiConsumer<MethodDescriptor<?, ?>, Object> authorize,
+      Supplier<Scheduler> writers) {
     this.methods = methods;
     this.authorize = authorize;
     this.writers = writers;
@@ -100,7 +101,7 @@ public final class ReadRoundService extends ReadRoundServiceGrpc.ReadRoundServic
     try {
       Q request = SmallReads.decode(method.getRequestMarshaller(), encoded);
       if (SmallReads.isSmall(request)) {
-        authorize.accept(method.getFullMethodName(), request);
+        authorize.accept(method, request);
         return request;
       }
     } catch (InvalidProtocolBufferException malformed) {

@@ -4,39 +4,23 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.internal.v1.RangeServiceGrpc;
-import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.access.MethodPolicies;
 import org.tallyring.proto.round.Scheduler;
-import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.ReadRoundServiceGrpc;
 import org.tallyring.shardserver.loop.Loop;
 
 /**
- * Selects the executor for each call. Heartbeats, writes, counts, scans and rounds of reads stay on
- * the transport's event loops: they never block, and pass on whatever is large. All other calls may
- * sort, copy or serialize a lot, and run on a separate pool.
+ * Selects the executor for each call. Those whose policy allows it stay on the transport's event
+ * loops. All other calls may sort, copy or serialize a lot, and run on a separate pool.
  *
  * <p>A shard without heartbeats also does a range's small tasks on the event loop, because a thread
  * switch costs more than the work. In a cluster, that work would make a busy shard look dead.
  */
 public final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
-
-  /** Matched by name, because {@link CounterBinding} binds its own descriptors. */
-  private static final Set<String> ON_EVENT_LOOP =
-      Set.of(
-          CounterServiceGrpc.getRecordMethod().getFullMethodName(),
-          CounterServiceGrpc.getRecordStreamMethod().getFullMethodName(),
-          CounterServiceGrpc.getGetCountsMethod().getFullMethodName(),
-          ScanServiceGrpc.getScanMethod().getFullMethodName(),
-          ReadRoundServiceGrpc.getReadRoundMethod().getFullMethodName(),
-          RangeServiceGrpc.getRecordForwardedMethod().getFullMethodName(),
-          RangeServiceGrpc.getTellTimeMethod().getFullMethodName());
 
   private static final int THREADS = Math.max(4, Runtime.getRuntime().availableProcessors());
 
@@ -80,9 +64,7 @@ public final class CallThreads implements ServerCallExecutorSupplier, AutoClosea
 
   @Override
   public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata headers) {
-    return ON_EVENT_LOOP.contains(call.getMethodDescriptor().getFullMethodName())
-        ? eventLoop
-        : others;
+    return MethodPolicies.of(call.getMethodDescriptor()).onEventLoop() ? eventLoop : others;
   }
 
   @Override

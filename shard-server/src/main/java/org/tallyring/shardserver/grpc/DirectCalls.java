@@ -12,6 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.tallyring.access.MethodPolicy;
 import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
@@ -21,7 +22,6 @@ import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.ErrorInterceptor;
 
 /**
  * Gives the calls of an aggregator in this process the limits and errors of the RPCs. The
@@ -65,7 +65,12 @@ final class DirectCalls {
 
   private static <Q extends MessageLite, R> Handler<Q, R> limited(Handler<Q, R> handler) {
     return internal((request, deadline, cancelled) -> {
-      ErrorInterceptor.checkSize(request);
+      if (request.getSerializedSize() > MethodPolicy.MAX_MESSAGE_BYTES) {
+        throw Errors.of(
+            Status.Code.RESOURCE_EXHAUSTED,
+            ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
+            "request: too large (expected: at most 4 MiB)");
+      }
       return handler.start(request, deadline, cancelled);
     });
   }

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
 import org.tallyring.proto.internal.v1.CheckRuleRequest;
@@ -43,6 +44,7 @@ import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -141,11 +143,18 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellUse(TellUseRequest request, StreamObserver<TellUseResponse> call) {
+    if (!request.hasSince() && request.getNamespaceUidsCount() != 1) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE,
+          "namespace_uids",
+          request.getNamespaceUidsCount(),
+          "1");
+    }
     Calls.respond(
         call,
         request.hasSince()
             ? CompletableFuture.completedFuture(ranges.quotas().exchange(request))
-            : NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
+            : NamespaceUsageReader.here(ranges, request.getNamespaceUids(0)));
   }
 
   @Override

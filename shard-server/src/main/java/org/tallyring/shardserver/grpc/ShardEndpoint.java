@@ -5,10 +5,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.access.DeniedCallInterceptor;
-import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.shardserver.peer.ClusterHeader;
@@ -41,8 +38,7 @@ public final class ShardEndpoint implements AutoCloseable {
       CallThreads callThreads,
       ServerSecurity security,
       ServerLimits limits,
-      ClusterHeader cluster,
-      InstantSource clock) {
+      ClusterHeader cluster) {
     this.services = services;
     this.callThreads = callThreads;
     connections = new ConnectionLimiter(limits.maxConnections());
@@ -57,8 +53,6 @@ public final class ShardEndpoint implements AutoCloseable {
                     KEEPALIVE_TIME,
                     KEEPALIVE_TIMEOUT))
             .intercept(cluster)
-            // Added last, so it runs first.
-            .intercept(new DeniedCallInterceptor(new DeniedCallLog(security, clock)))
             .maxInboundMetadataSize(limits.headerBytes())
             .addStreamTracerFactory(received)
             .directExecutor()

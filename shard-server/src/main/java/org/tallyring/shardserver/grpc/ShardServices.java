@@ -14,14 +14,13 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.AuditInterceptor;
-import org.tallyring.access.AuthInterceptor;
-import org.tallyring.access.AuthorizationContext;
-import org.tallyring.access.CallLimitInterceptor;
+import org.tallyring.access.CarriedReads;
+import org.tallyring.access.Gate;
+import org.tallyring.access.GrpcJavaCodec;
 import org.tallyring.access.InFlightCalls;
+import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.UnsafeRetryInterceptor;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.AdmissionInterceptor;
 import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
@@ -31,6 +30,9 @@ import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetSeriesRequest;
+import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.correction.RangeCorrections;
@@ -39,7 +41,6 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.namespace.QuotaPoller;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.read.CountsReader;
@@ -75,9 +76,7 @@ public final class ShardServices implements AutoCloseable {
 
   final AdmissionControl admission;
 
-  private final AuthInterceptor auth;
-
-  private final CallLimitInterceptor limit;
+  private final GrpcJavaCodec codec;
 
   /** Null if audit logging is disabled. */
   private final @Nullable AuditInterceptor audit;
@@ -109,8 +108,7 @@ public final class ShardServices implements AutoCloseable {
     NamespaceDirectory namespaces = routing.namespaces;
     ShardClock clock = routing.clock();
 
-    auth = new AuthInterceptor(security.authenticator());
-    limit = new CallLimitInterceptor(calls);
+    codec = new GrpcJavaCodec(new Gate(security, calls, entrance, clock), executor);
 
     CountsReader counts = new CountsReader(routing.fanOut, namespaces, clock);
     SeriesReader series = new SeriesReader(routing.fanOut, namespaces, clock);
@@ -206,16 +204,8 @@ public final class ShardServices implements AutoCloseable {
     Scheduler roundWriter = CallThreads.direct(routing.scheduler);
     services =
         List.of(
-            // Admin calls pass through up to three servers, and only the aggregator admits them.
-            () ->
-                ServerInterceptors.intercept(
-                    new CounterBinding(counter),
-                    new UnsafeRetryInterceptor(),
-                    // An aggregator has admitted a small count, which costs as little as a
-                    // rejection.
-                    new AdmissionInterceptor(entrance, () -> executor, SmallReads::isSmall)),
-            new ReadRoundService(
-                directMethods, AuthorizationContext::requireCarried, () -> roundWriter),
+            new CounterBinding(counter),
+            new ReadRoundService(directMethods, CarriedReads::authorize, () -> roundWriter),
             rangeEndpoint,
             scanEndpoint,
             admin,
@@ -239,21 +229,28 @@ public final class ShardServices implements AutoCloseable {
     return directMethods;
   }
 
-  /** Adds all services and interceptors to a server builder. */
+  /** Adds all services to a server builder, behind the gate. */
   <B extends ServerBuilder<B>> B addTo(B builder) {
-    if (audit != null) {
-      builder.intercept(audit);
+    MethodTable table =
+        new MethodTable(ShardServices::queues)
+            .add(health.getHealthService().bindService())
+            .add(ProtoReflectionServiceV1.newInstance().bindService());
+    for (BindableService service : services) {
+      table.add(
+          audit == null ? service.bindService() : ServerInterceptors.intercept(service, audit));
     }
-    // The interceptor added last runs first.
-    builder
-        .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
-        .intercept(limit)
-        .intercept(auth)
-        .intercept(new ErrorInterceptor())
-        .addService(health.getHealthService())
-        .addService(ProtoReflectionServiceV1.newInstance());
-    services.forEach(builder::addService);
+    codec.addTo(builder, table);
     return builder;
+  }
+
+  /**
+   * Admin calls pass through up to three servers, and only the aggregator admits them. It has also
+   * admitted a small count, which costs as little as a rejection.
+   */
+  private static boolean queues(Object request) {
+    return request instanceof RecordRequest
+        || request instanceof GetSeriesRequest
+        || (request instanceof GetCountsRequest && !SmallReads.isSmall(request));
   }
 
   /** Sets the health status of the server and of each service. */

@@ -47,20 +47,15 @@ public final class NamespaceUsageReader {
     this.peers = peers;
   }
 
-  /** The usage of namespaces on this shard, with the key counts read from each range. */
-  public static CompletableFuture<TellUseResponse> here(ShardRanges ranges, List<Long> uids) {
-    return Calls.<RangeHandle, long[]>toEach(
-            ranges.all(),
-            range -> range.read(engine -> uids.stream().mapToLong(engine.stats()::keys).toArray()))
+  /** The usage of a namespace on this shard, with the key count read from each range. */
+  public static CompletableFuture<TellUseResponse> here(ShardRanges ranges, long uid) {
+    return Calls.<RangeHandle, Long>toEach(
+            ranges.all(), range -> range.read(engine -> engine.stats().keys(uid)))
         .thenApply(keysByRange -> {
           TellUseResponse.Builder usage = TellUseResponse.newBuilder();
           keysByRange.keySet().forEach(range -> usage.addRangeIds(range.rangeId()));
-          for (long uid : uids) {
-            int index = usage.getUsesCount();
-            long keys = keysByRange.values().stream().mapToLong(each -> each[index]).sum();
-            usage.addUses(ranges.quotas().of(uid).use().setKeys(keys));
-          }
-          return usage.build();
+          long keys = keysByRange.values().stream().mapToLong(Long::longValue).sum();
+          return usage.addUses(ranges.quotas().of(uid).use().setKeys(keys)).build();
         });
   }
 
@@ -77,7 +72,7 @@ public final class NamespaceUsageReader {
         Sets.union(Set.of(shardId), members.keySet()),
         id ->
             id.equals(shardId)
-                ? here(ranges, List.of(uid))
+                ? here(ranges, uid)
                 : fromPeer(peers, Objects.requireNonNull(members.get(id)), request)
                     .handle(
                         (use, failure) -> failure == null && use.getUsesCount() == 1 ? use : null));

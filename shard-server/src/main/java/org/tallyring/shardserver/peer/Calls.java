@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
+import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
@@ -106,7 +107,7 @@ public final class Calls {
   public static RuntimeException toStatus(Throwable thrown) {
     Throwable failure = toApiError(Errors.unwrap(thrown));
     if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
-        && !ErrorInterceptor.isCancellation(failure)) {
+        && Status.fromThrowable(failure).getCode() != Status.Code.CANCELLED) {
       log.error("call failed", failure);
     }
     return StatusProto.toStatusRuntimeException(Errors.toProto(failure));

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.tallyring.access.MethodPolicy;
 import org.tallyring.proto.channel.ChannelCache;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
@@ -79,7 +80,7 @@ public final class PeerChannels implements AutoCloseable {
     return new PeerChannels(address ->
         Grpc.newChannelBuilder(address, credentials.forChannel())
             .intercept(interceptors)
-            .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES));
+            .maxInboundMessageSize(2 * MethodPolicy.MAX_MESSAGE_BYTES));
   }
 
   /**

@@ -130,8 +130,7 @@ public final class ShardServer implements AutoCloseable {
             threads,
             settings.security(),
             settings.limits(),
-            new ClusterHeader(coordination.watch().view().config().getId()),
-            clock);
+            new ClusterHeader(coordination.watch().view().config().getId()));
     this.drain = new ShardDrain(settings.shardId(), coordination);
     this.alerts =
         new Alerts(

@@ -59,6 +59,7 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   @Override
   public void onNext(RecordForwardedRequest request) {
+    RecordStreamHandler.checkTogether(request.getTogetherCount());
     Loop.together(
         request.getSerializedSize(),
         () -> {

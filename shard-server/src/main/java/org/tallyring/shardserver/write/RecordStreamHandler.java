@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.write;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -14,10 +15,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.AuthorizationContext;
+import org.tallyring.access.Call;
 import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -30,8 +33,9 @@ import org.tallyring.shardserver.peer.Calls;
  *
  * <p><b>Flow control.</b> Messages are requested from the transport only as earlier ones are
  * acknowledged, so at most {@value #MAX_IN_FLIGHT_MESSAGES} per stream are in the shard. A slow
- * disk applies backpressure through HTTP/2 instead of filling the heap. Responses are small and
- * bounded by the same limit, so they are sent even if the producer reads slowly.
+ * disk applies backpressure through HTTP/2 instead of filling the heap. Responses are small, so
+ * they are sent even if the producer reads slowly. A producer that leaves too many unread loses its
+ * stream.
  *
  * <p><b>Coalescing.</b> A message may hold batches for many ranges. Responses are coalesced too,
  * but only within one loop turn, so that none waits for a slow range.
@@ -49,11 +53,19 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   /** Messages are requested in bulk, because each request wakes the connection's thread. */
   private static final int REQUEST_INCREMENT = 16;
 
+  /** More than a cluster has ranges. Each gets a response, even if it is two bytes long. */
+  private static final int MAX_TOGETHER = 5_000;
+
+  private static final int MAX_UNREAD_BYTES = 8 << 20;
+
+  /** The heap of a message in the transport's queue, besides its bytes. */
+  private static final int QUEUED_MESSAGE_BYTES = 200;
+
   private final BatchRouter router;
   private final ServerCallStreamObserver<RecordStreamResponse> responses;
 
-  /** Limits the namespaces that the producer may write to; null allows all. */
-  private final @Nullable AuthorizationContext authorization = AuthorizationContext.current();
+  /** Limits the namespaces that the producer may write to. */
+  private final Call call = Call.current();
 
   private final Sender sender;
 
@@ -69,6 +81,9 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   private boolean advertisedCoalescing;
   private boolean coalesceResponses;
   private int inFlightBatches;
+
+  /** The heap of the responses since the transport was last ready. */
+  private long unreadBytes;
 
   /** Messages completed since the last request to the transport. */
   private int completedMessages;
@@ -87,8 +102,20 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
     responses.request(MAX_IN_FLIGHT_MESSAGES);
   }
 
+  /** Throws if a message has too many further batches. */
+  static void checkTogether(int batches) {
+    if (batches > MAX_TOGETHER) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE,
+          "together",
+          batches,
+          "at most " + MAX_TOGETHER + " batches");
+    }
+  }
+
   @Override
   public void onNext(EncodedStreamRequest request) {
+    checkTogether(request.getTogetherCount());
     int batches = 1 + request.getTogetherCount();
     AtomicInteger remaining = new AtomicInteger(batches);
     context.execute(() -> {
@@ -105,19 +132,17 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
 
   private void receive(EncodedStreamRequest request, AtomicInteger remaining) {
     ReceivedBatch batch = BatchRouter.parse(request.getBatch());
-    boolean blind = authorization != null && authorization.caller().writesBlind(batch.namespace());
+    boolean blind = call.caller().writesBlind(batch.namespace());
     send(request.getSessionId(), blind ? batch.asBlind() : batch)
         .whenComplete((response, failure) ->
             context.execute(() -> respond(response, failure, remaining.decrementAndGet() == 0)));
   }
 
   private CompletableFuture<RecordStreamResponse> send(ByteString session, ReceivedBatch batch) {
-    if (authorization != null) {
-      try {
-        authorization.require(batch.namespace().isEmpty() ? Namespaces.DEFAULT : batch.namespace());
-      } catch (StatusRuntimeException notPermitted) {
-        return BatchRouter.refused(session, batch, notPermitted);
-      }
+    try {
+      call.require(batch.namespace().isEmpty() ? Namespaces.DEFAULT : batch.namespace());
+    } catch (StatusRuntimeException notPermitted) {
+      return BatchRouter.refused(session, batch, notPermitted);
     }
     int rangeId = batch.rangeId();
     CompletableFuture<RecordStreamResponse> before = sequentialTails.get(rangeId);
@@ -170,14 +195,12 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
       }
       outbound.add(response);
     } else {
-      responses.onNext(
-          advertisedCoalescing ? response : response.toBuilder().setTakesTogether(true).build());
+      write(advertisedCoalescing ? response : response.toBuilder().setTakesTogether(true).build());
       advertisedCoalescing = true;
     }
     if (inputEnded && inFlightBatches == 0) {
       flush();
-      ended = true;
-      responses.onCompleted();
+      complete();
     } else if (last && ++completedMessages == REQUEST_INCREMENT) {
       completedMessages = 0;
       responses.request(REQUEST_INCREMENT);
@@ -189,11 +212,33 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
       return;
     }
     RecordStreamResponse first = outbound.get(0);
-    responses.onNext(
+    write(
         outbound.size() == 1
             ? first
             : first.toBuilder().addAllTogether(outbound.subList(1, outbound.size())).build());
     outbound.clear();
+  }
+
+  private void write(RecordStreamResponse response) {
+    unreadBytes =
+        responses.isReady() ? 0 : unreadBytes + response.getSerializedSize() + QUEUED_MESSAGE_BYTES;
+    if (unreadBytes <= MAX_UNREAD_BYTES) {
+      responses.onNext(response);
+      return;
+    }
+    ended = true;
+    responses.onError(
+        Errors.of(
+            Status.Code.RESOURCE_EXHAUSTED,
+            ErrorReason.ERROR_REASON_OVERLOADED,
+            "the stream has too many unread responses. Read them while you send, and resend the batches without one"));
+  }
+
+  private void complete() {
+    if (!ended) {
+      ended = true;
+      responses.onCompleted();
+    }
   }
 
   @Override
@@ -205,9 +250,9 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   public void onCompleted() {
     context.execute(() -> {
       inputEnded = true;
-      if (inFlightBatches == 0 && !ended) {
-        ended = true;
-        responses.onCompleted();
+      if (inFlightBatches == 0) {
+        flush();
+        complete();
       }
     });
   }

@@ -45,7 +45,6 @@ import org.tallyring.shardserver.event.EventWatches;
 import org.tallyring.shardserver.event.ResumeToken;
 import org.tallyring.shardserver.namespace.MapStore;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.shardserver.quota.Quotas;
 
 /** Tests a watch that merges the events of two shards with one range each. */
@@ -122,9 +121,8 @@ final class EventWatchTest {
             new Quotas(System::nanoTime, 1));
     String name = InProcessServerBuilder.generateName();
     server =
-        InProcessServerBuilder.forName(name)
-            .intercept(new ErrorInterceptor())
-            .addService(
+        GatedServices.add(
+                InProcessServerBuilder.forName(name),
                 new AdminServiceImplBase() {
                   @Override
                   public void watchEvents(

@@ -20,7 +20,6 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.shardserver.event.EngineEvents;
 import org.tallyring.shardserver.event.EventFilter;
 import org.tallyring.shardserver.event.RangeEventFeed;
-import org.tallyring.shardserver.peer.ErrorInterceptor;
 
 /** An in-process shard that streams the events of its ranges. */
 public final class FakeShard implements AutoCloseable {
@@ -35,11 +34,7 @@ public final class FakeShard implements AutoCloseable {
     String name = InProcessServerBuilder.generateName();
     try {
       server =
-          InProcessServerBuilder.forName(name)
-              .intercept(new ErrorInterceptor())
-              .addService(new Ranges())
-              .build()
-              .start();
+          GatedServices.add(InProcessServerBuilder.forName(name), new Ranges()).build().start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

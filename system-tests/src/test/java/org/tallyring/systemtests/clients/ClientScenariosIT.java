@@ -494,13 +494,15 @@ final class ClientScenariosIT {
   @Test
   void aHostNameMayHaveUnderscoresAsInDockerCompose() throws IOException {
     createNamespaces("compose");
+    // Unlike one in a container, this server is on loopback, and so rejects unknown names.
+    String host = "shop_tally_1.localhost";
     Path hosts =
-        Files.writeString(processes.directory().resolve("hosts"), "127.0.0.1 shop_tally_1\n");
+        Files.writeString(processes.directory().resolve("hosts"), "127.0.0.1 " + host + "\n");
     for (Service service :
         start(
             "compose",
             Settings.PATIENT,
-            library -> "shop_tally_1:" + cluster.port(),
+            library -> host + ":" + cluster.port(),
             List.of("-Djdk.net.hosts.file=" + hosts))) {
       service.record("await", "key", 1);
       service.awaitLine("counted", "key-0");

@@ -16,10 +16,6 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.databind.node.ValueNode;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,6 +23,7 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.tallyring.access.Call;
 
 /** Reads and writes the JSON of the REST API. */
 public final class Json {
@@ -47,6 +44,10 @@ public final class Json {
 
   private static final ObjectReader VALUE_READER =
       READER.without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+  // The heap of an object or an array, and of a string, a number or a field.
+  private static final int CONTAINER_BYTES = 128;
+  private static final int VALUE_BYTES = 64;
 
   private Json() {}
 
@@ -108,6 +109,35 @@ public final class Json {
     return all;
   }
 
+  /**
+   * Charges the heap that a body takes once it is parsed, before it is. Three bytes can become an
+   * object of 100.
+   *
+   * @throws io.grpc.StatusRuntimeException if that is too much
+   */
+  public static void charge(Call call, byte[] body) {
+    long heap = body.length;
+    boolean inString = false;
+    boolean escaped = false;
+    boolean afterDigit = false;
+    for (byte next : body) {
+      if (inString) {
+        inString = escaped || next != '"';
+        escaped = !escaped && next == '\\';
+        continue;
+      }
+      inString = next == '"';
+      boolean digit = next >= '0' && next <= '9';
+      if (next == '{' || next == '[') {
+        heap += CONTAINER_BYTES;
+      } else if (inString || (digit && !afterDigit)) {
+        heap += VALUE_BYTES;
+      }
+      afterDigit = digit;
+    }
+    call.memory().chargeDecoded(body.length, heap);
+  }
+
   private static JsonParser parser(byte[] documents) throws IOException {
     return MAPPER.createParser(PercentDecoder.text(documents));
   }
@@ -129,8 +159,8 @@ public final class Json {
     }
   }
 
-  public static HttpResponse response(HttpStatus status, JsonNode document) {
-    return HttpResponse.of(status, MediaType.JSON_UTF_8, HttpData.wrap(bytes(document)));
+  public static RestResponse response(int status, JsonNode document) {
+    return RestResponse.of(status, RestResponse.JSON, bytes(document));
   }
 
   public static byte[] bytes(JsonNode document) {

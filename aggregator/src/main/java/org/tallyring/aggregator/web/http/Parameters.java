@@ -1,8 +1,7 @@
 package org.tallyring.aggregator.web.http;
 
+import com.google.common.base.Splitter;
 import com.google.common.collect.Sets;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -42,9 +41,9 @@ public final class Parameters {
   private final Reply reply;
 
   /** Parses the query string, allowing only the {@code expected} parameters. */
-  public Parameters(ServiceRequestContext context, List<String> expected) {
-    read(context, context.method() == HttpMethod.GET ? withNumbers(expected) : expected);
-    reply = new Reply(context.request().headers(), choice(NUMBERS, "text"));
+  public Parameters(RestRequest request, List<String> expected) {
+    read(request.target().query(), request.isRead() ? withNumbers(expected) : expected);
+    reply = new Reply(choice(NUMBERS, "text"));
   }
 
   private static List<String> withNumbers(List<String> expected) {
@@ -54,11 +53,11 @@ public final class Parameters {
   }
 
   /**
-   * Returns the first value of a parameter, or null. Uses this class's decoder instead of
-   * Armeria's, so that authorization checks the same namespace that the request then reads.
+   * Returns the first value of a parameter, or null. Authorization uses it, and so checks the same
+   * namespace that the request then reads.
    */
-  static @Nullable String first(ServiceRequestContext context, String name) {
-    for (String pair : pairs(context)) {
+  static @Nullable String first(String query, String name) {
+    for (String pair : pairs(query)) {
       int equals = pair.indexOf('=');
       if (equals >= 0 && name.equals(PercentDecoder.text(pair.substring(0, equals), true))) {
         return PercentDecoder.text(pair.substring(equals + 1), true);
@@ -67,16 +66,13 @@ public final class Parameters {
     return null;
   }
 
-  /** Armeria's parser would stop after 1,024 parameters, and also split at semicolons. */
-  static List<String> pairs(ServiceRequestContext context) {
-    String[] target = context.request().path().split("\\?", 2);
-    return target.length == 1 || target[1].isEmpty()
-        ? List.of()
-        : List.of(target[1].split("&", -1));
+  /** Skips the empty pairs of a URL that was built by concatenation. */
+  static List<String> pairs(String query) {
+    return Splitter.on('&').omitEmptyStrings().splitToList(query);
   }
 
-  private void read(ServiceRequestContext context, List<String> expected) {
-    for (String pair : pairs(context)) {
+  private void read(String query, List<String> expected) {
+    for (String pair : pairs(query)) {
       int equals = pair.indexOf('=');
       String encodedName = equals < 0 ? pair : pair.substring(0, equals);
       String name = PercentDecoder.text(encodedName, true);

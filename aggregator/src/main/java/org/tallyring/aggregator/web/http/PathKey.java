@@ -1,9 +1,6 @@
 package org.tallyring.aggregator.web.http;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.ServiceRequestContextWrapper;
 import io.grpc.StatusRuntimeException;
 import java.util.HexFormat;
 import java.util.StringJoiner;
@@ -21,15 +18,12 @@ public final class PathKey {
   private PathKey() {}
 
   /**
-   * Decodes the key from the raw path. Armeria would replace invalid UTF-8 with U+FFFD, which
-   * yields a different key.
+   * Decodes the key from the raw path, as bytes.
    *
    * @throws io.grpc.StatusRuntimeException BAD_KEY if the key is invalid
    */
-  public static ByteString of(ServiceRequestContext context) {
-    String target = context.request().path();
-    int queryAt = target.indexOf('?');
-    String path = queryAt < 0 ? target : target.substring(0, queryAt);
+  public static ByteString of(RestRequest request) {
+    String path = request.target().path();
     String segment = path.substring(path.lastIndexOf('/') + 1);
     byte[] key = PercentDecoder.bytes(segment, false);
     if (key == null) {
@@ -48,14 +42,10 @@ public final class PathKey {
    *
    * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if there is no key, or more than one
    */
-  public static ServiceRequestContext fromQuery(ServiceRequestContext context) {
-    HttpRequest request = context.request();
-    String target = request.path();
-    int queryAt = target.indexOf('?');
-    String path = queryAt < 0 ? target : target.substring(0, queryAt);
+  public static RestRequest fromQuery(RestRequest request) {
     String key = null;
-    StringJoiner others = new StringJoiner("&", "?", "").setEmptyValue("");
-    for (String pair : Parameters.pairs(context)) {
+    StringJoiner others = new StringJoiner("&");
+    for (String pair : Parameters.pairs(request.target().query())) {
       if (!isKey(pair)) {
         others.add(pair);
       } else if (key != null) {
@@ -65,25 +55,17 @@ public final class PathKey {
         key = pair.contains("=") ? pair.substring(pair.indexOf('=') + 1) : "";
       }
     }
-    HttpRequest moved =
-        request.withHeaders(request.headers().toBuilder().path(path + "/" + segment(key) + others));
-    return new ServiceRequestContextWrapper(context) {
-      // updateRequest() would reject some keys as invalid paths.
-      @Override
-      public HttpRequest request() {
-        return moved;
-      }
-    };
+    return request.withTarget(request.target().path() + "/" + segment(key), others.toString());
   }
 
   /** Whether the request has a {@code key} parameter, even a malformed one. */
-  public static boolean isInQuery(ServiceRequestContext context) {
-    return Parameters.pairs(context).stream().anyMatch(PathKey::isKey);
+  public static boolean isInQuery(RestRequest request) {
+    return Parameters.pairs(request.target().query()).stream().anyMatch(PathKey::isKey);
   }
 
   /** Whether the request has several {@code key} parameters. */
-  public static boolean isRepeated(ServiceRequestContext context) {
-    return Parameters.pairs(context).stream().filter(PathKey::isKey).count() > 1;
+  public static boolean isRepeated(RestRequest request) {
+    return Parameters.pairs(request.target().query()).stream().filter(PathKey::isKey).count() > 1;
   }
 
   private static boolean isKey(String pair) {

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Strict percent-decoding. Armeria's decoder replaces invalid UTF-8 with U+FFFD, which would turn a
+ * Strict percent-decoding. The usual decoders replace invalid UTF-8 with U+FFFD, which would turn a
  * key into a different one.
  */
 public final class PercentDecoder {

@@ -1,7 +1,6 @@
 package org.tallyring.aggregator.web.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -26,8 +25,9 @@ public final class RequestBody implements DefinitionInput {
   }
 
   /** Parses a body, allowing only the {@code expected} fields. An empty body is an empty object. */
-  public static RequestBody of(AggregatedHttpRequest request, List<String> expected) {
-    byte[] bytes = request.content().array();
+  public static RequestBody of(RestRequest request, List<String> expected) {
+    byte[] bytes = request.body();
+    Json.charge(request.call(), bytes);
     JsonNode object = Json.object();
     if (bytes.length > 0) {
       try {

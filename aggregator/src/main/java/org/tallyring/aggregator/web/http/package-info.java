@@ -1,4 +1,4 @@
-/** What all REST routes share: parameters, JSON bodies, authorization, limits and errors. */
+/** What all REST routes share: parameters, JSON bodies, credentials, origins and errors. */
 @NullMarked
 package org.tallyring.aggregator.web.http;
 

@@ -2,10 +2,9 @@ package org.tallyring.aggregator.web.ingest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpHeaders;
-import io.netty.util.AsciiString;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.Json;
@@ -23,10 +22,11 @@ final class BinaryCloudEvent {
    *
    * @param json the JSON values in the body; empty if it is not JSON
    */
-  static ObjectNode of(HttpHeaders headers, byte[] body, List<JsonNode> json) {
+  static ObjectNode of(
+      Iterable<Map.Entry<String, String>> headers, byte[] body, List<JsonNode> json) {
     ObjectNode event = Json.object();
-    for (Map.Entry<AsciiString, String> header : headers) {
-      String name = header.getKey().toString();
+    for (Map.Entry<String, String> header : headers) {
+      String name = header.getKey().toLowerCase(Locale.ROOT);
       if (name.startsWith(PREFIX)) {
         String value = unquoted(header.getValue());
         String decoded = PercentDecoder.text(value, false);

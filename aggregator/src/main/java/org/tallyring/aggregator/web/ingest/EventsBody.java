@@ -4,21 +4,15 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.server.HttpStatusException;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
-import org.tallyring.access.overload.RequestMemory;
 import org.tallyring.aggregator.web.http.Json;
-import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -33,27 +27,22 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
 
   static final int MAX_EVENTS = 10_000;
 
-  private static final int PIECE_BYTES = 64 << 10;
   private static final int MAX_PING_BYTES = 32;
+  private static final Pattern JSON_TYPE = Pattern.compile("(?i)[^;]*[/+]json\\s*(;.*)?");
 
   /**
-   * Parses a request body.
+   * Parses a request body that is already decompressed.
    *
    * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if it is malformed
    */
-  static EventsBody of(AggregatedHttpRequest request, RequestMemory memory) {
-    return of(request, decompress(request, memory));
-  }
-
-  /** Parses a body that is already decompressed. */
-  static EventsBody of(AggregatedHttpRequest request, byte[] bytes) {
+  static EventsBody of(RestRequest request, byte[] bytes) {
+    Json.charge(request.call(), bytes);
     boolean binaryMode = isBinaryCloudEvent(request);
     List<JsonNode> objects;
     try {
       objects = Json.readAll(bytes);
     } catch (IOException malformed) {
-      MediaType type = request.contentType();
-      if (binaryMode && (type == null || !type.isJson())) {
+      if (binaryMode && !JSON_TYPE.matcher(request.header("content-type", "")).matches()) {
         return new EventsBody(
             List.of(BinaryCloudEvent.of(request.headers(), bytes, List.of())), true);
       }
@@ -87,31 +76,20 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
     return bytes.length <= MAX_PING_BYTES && new String(bytes, US_ASCII).matches("webhook_id=\\d+");
   }
 
-  static boolean isBinaryCloudEvent(AggregatedHttpRequest request) {
-    return request.headers().contains("ce-specversion");
+  static boolean isBinaryCloudEvent(RestRequest request) {
+    return request.header("ce-specversion") != null;
   }
 
-  /** Stops reading at the body size limit, because gzip data can expand 1,000-fold. */
-  static byte[] decompress(AggregatedHttpRequest request, RequestMemory memory) {
-    byte[] bytes = request.content().array();
-    String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "identity");
+  static byte[] decompress(RestRequest request) {
+    byte[] bytes = request.body();
+    String encoding = request.header("content-encoding", "identity");
     switch (encoding.strip().toLowerCase(Locale.ROOT)) {
       case "identity" -> {
         return bytes;
       }
       case "gzip", "x-gzip" -> {
         try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-          ByteArrayOutputStream decompressed = new ByteArrayOutputStream();
-          for (byte[] piece = gzip.readNBytes(PIECE_BYTES);
-              piece.length > 0;
-              piece = gzip.readNBytes(PIECE_BYTES)) {
-            if (decompressed.size() + piece.length > RequestBody.MAX_BYTES) {
-              throw HttpStatusException.of(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
-            }
-            memory.add(piece.length);
-            decompressed.writeBytes(piece);
-          }
-          return decompressed.toByteArray();
+          return request.call().memory().read(gzip);
         } catch (IOException corrupt) {
           throw bad(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,

@@ -3,7 +3,6 @@ package org.tallyring.aggregator.web.ingest;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.common.RequestHeaders;
 import io.grpc.StatusRuntimeException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +22,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.web.http.PercentDecoder;
+import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.mapping.time.TimeFormat;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.EpochUnits;
@@ -113,9 +113,9 @@ public final class EventsDocument {
    *
    * @throws StatusRuntimeException INVALID_ARGUMENT for an invalid namespace or request id
    */
-  static RecordRequest.Builder request(String namespace, RequestHeaders headers, SentEvents sent) {
+  static RecordRequest.Builder request(String namespace, RestRequest http, SentEvents sent) {
     RecordRequest.Builder request = emptyRequest(namespace).addAllIncrements(sent.increments());
-    String id = headers.get(REQUEST_ID_HEADER);
+    String id = http.header(REQUEST_ID_HEADER);
     JsonNode inDocument = sent.requestId();
     if (inDocument != null) {
       if (id != null || !inDocument.isTextual()) {
@@ -132,7 +132,7 @@ public final class EventsDocument {
     if (id != null) {
       return request.setRequestId(uuid(id));
     }
-    return request.setRequestId(requestIdOf(headers.get(IDEMPOTENCY_KEY_HEADER, "")));
+    return request.setRequestId(requestIdOf(http.header(IDEMPOTENCY_KEY_HEADER, "")));
   }
 
   /** Ranges store the result, so it must not change between releases. An empty key is none. */

@@ -2,13 +2,7 @@ package org.tallyring.aggregator.web.ingest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Longs;
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.annotation.Param;
-import com.linecorp.armeria.server.annotation.Path;
-import com.linecorp.armeria.server.annotation.Post;
+import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -16,27 +10,28 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
-import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.MethodPolicy;
+import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.UnsafeRetries;
+import org.tallyring.access.overload.CallClass;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
-import org.tallyring.aggregator.grpc.RequestCharges;
-import org.tallyring.aggregator.grpc.RequestTimeouts;
 import org.tallyring.aggregator.web.http.Parameters;
-import org.tallyring.aggregator.web.http.Permission;
-import org.tallyring.aggregator.web.http.PermissionOf;
-import org.tallyring.aggregator.web.http.RestAuthorizer;
+import org.tallyring.aggregator.web.http.RestRequest;
+import org.tallyring.aggregator.web.http.RestResponse;
+import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.aggregator.web.http.WriteKey;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.recording.Marks;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
@@ -48,6 +43,8 @@ import org.tallyring.topology.name.NameRules;
 /** Records increments. */
 public final class EventsResource {
 
+  private static final Duration DISCONNECT_GRACE = Duration.ofMillis(250);
+
   private static final List<String> PARAMETERS =
       Stream.concat(
               ForeignEvents.PARAMETERS.stream(),
@@ -55,18 +52,18 @@ public final class EventsResource {
           .toList();
 
   /** Names the cluster in a response, and in a retry. */
-  public static final String CLUSTER_HEADER = "tallyring-cluster-id";
+  private static final String CLUSTER_HEADER = "tallyring-cluster-id";
 
   /** The route of Segment's Java SDK, and those of its browser SDK: one letter per kind of call. */
-  public static final String SEGMENT_SDK_ROUTE = "regex:^/v1/(?:import/?|[abgipst])$";
-
-  private static final String TIMEOUT_HEADER = "tallyring-timeout-ms";
+  private static final List<String> SEGMENT_SDK_PATHS =
+      Stream.of("import", "import/", "a", "b", "g", "i", "p", "s", "t")
+          .map("/v1/"::concat)
+          .toList();
 
   private final Cluster cluster;
   private final RecordCalls calls;
   private final NamespaceCache namespaces;
   private final FirstSnapshots snapshots;
-  private final Authenticator authenticator;
   private final MeterRegistry registry;
   private final InstantSource clock;
 
@@ -75,16 +72,28 @@ public final class EventsResource {
       RecordCalls calls,
       NamespaceCache namespaces,
       ForwardedAdminService admin,
-      Authenticator authenticator,
       MeterRegistry registry,
       InstantSource clock) {
     this.cluster = cluster;
     this.calls = calls;
     this.namespaces = namespaces;
     this.snapshots = new FirstSnapshots(admin);
-    this.authenticator = authenticator;
     this.registry = registry;
     this.clock = clock;
+  }
+
+  public void addTo(Routes routes) {
+    routes.add(
+        "POST /v1/namespaces/{namespace}/events",
+        CounterServiceGrpc.getRecordMethod(),
+        this::record);
+    // The token may be in the body, so the handler checks it.
+    MethodPolicy segment = Routes.needing(RequiredPermission.ANONYMOUS).queuedAs(CallClass.BATCH);
+    routes.add("POST /v1/batch", segment, this::recordFromSegment).withWriteKey();
+    routes.add("POST /v1/track", segment, this::recordFromSegment).withWriteKey();
+    routes
+        .add("POST /v1/{route}", SEGMENT_SDK_PATHS, segment, this::recordFromSegment)
+        .withWriteKey();
   }
 
   /**
@@ -92,72 +101,60 @@ public final class EventsResource {
    * whole request, unless it is partial, as one in Segment's format is. After any other failure,
    * the response reports which events were counted.
    */
-  @Post("/v1/namespaces/{namespace}/events")
-  @PermissionOf("CounterService/Record")
-  public CompletableFuture<HttpResponse> record(
-      ServiceRequestContext context,
-      @Param("namespace") String namespace,
-      AggregatedHttpRequest body) {
-    Parameters fields = new Parameters(context, PARAMETERS);
+  private CompletableFuture<RestResponse> record(RestRequest http) {
+    String namespace = http.param("namespace");
+    Parameters fields = new Parameters(http, PARAMETERS);
     try {
-      context.addAdditionalResponseHeader(
-          CLUSTER_HEADER, cluster.topology().topology().getClusterId());
-      byte[] bytes = EventsBody.decompress(body, RequestCharges.of(context));
+      http.setHeader(CLUSTER_HEADER, cluster.topology().topology().getClusterId());
+      byte[] bytes = EventsBody.decompress(http);
       if (EventsBody.isPing(bytes)) {
         SentEvents ignored = new SentEvents.Builder().build(/* objects= */ 1, null);
-        return record(context, fields, namespace, ignored, /* segment= */ false);
+        return record(http, fields, namespace, ignored, /* segment= */ false);
       }
-      EventsBody events = EventsBody.of(body, bytes);
+      EventsBody events = EventsBody.of(http, bytes);
       return ForeignEvents.isForeign(fields, events) || EventsDocument.hasLocalTime(events)
-          ? recordMapped(context, fields, namespace, events, /* allSegment= */ false)
+          ? recordMapped(http, fields, namespace, events, /* allSegment= */ false)
           : record(
-              context,
+              http,
               fields,
               namespace,
               EventsDocument.read(events, ForeignEvents.zone(fields), null),
               /* segment= */ false);
     } catch (StatusRuntimeException rejection) {
-      return unsent(context, rejection);
+      return unsent(rejection);
     }
   }
 
   /** The routes of Segment's SDKs, whose write key names the namespace and the token. */
-  @Post
-  @Path("/v1/batch")
-  @Path("/v1/track")
-  @Path(SEGMENT_SDK_ROUTE)
-  @Permission(Scope.ANONYMOUS) // The token may be in the body, and is checked below.
-  public CompletableFuture<HttpResponse> recordFromSegment(
-      ServiceRequestContext context, AggregatedHttpRequest request) {
-    Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
+  private CompletableFuture<RestResponse> recordFromSegment(RestRequest http) {
+    Parameters fields = new Parameters(http, ForeignEvents.PARAMETERS);
     try {
-      EventsBody body = EventsBody.of(request, RequestCharges.of(context));
-      WriteKey key = writeKey(request, body);
+      EventsBody body = EventsBody.of(http, EventsBody.decompress(http));
+      WriteKey key = writeKey(http, body);
 
       if (NameRules.violation("writeKey", key.namespace()) != null) {
         // The key is not quoted, because it may be a token.
         throw badWriteKey("names no namespace");
       }
-      RestAuthorizer.setCaller(
-          context, authenticator.identify(authorization(request, key), context.sslSession()));
-      RestAuthorizer.require(context, Role.INGEST, key.namespace());
+      http.call().authenticate(authorization(http, key));
+      http.require(Role.INGEST, key.namespace());
       // A retry under a request id must have the same times, however late it arrives.
-      if (!request.headers().contains(EventsDocument.REQUEST_ID_HEADER)
-          && !request.headers().contains(EventsDocument.IDEMPOTENCY_KEY_HEADER)) {
+      if (http.header(EventsDocument.REQUEST_ID_HEADER) == null
+          && http.header(EventsDocument.IDEMPOTENCY_KEY_HEADER) == null) {
         body.objects().forEach(sent -> SenderClock.correct(sent, clock.millis()));
       }
-      return recordMapped(context, fields, key.namespace(), body, /* allSegment= */ true);
+      return recordMapped(http, fields, key.namespace(), body, /* allSegment= */ true);
     } catch (StatusRuntimeException rejection) {
-      return unsent(context, rejection);
+      return unsent(rejection);
     }
   }
 
-  private static WriteKey writeKey(AggregatedHttpRequest request, EventsBody body) {
+  private static WriteKey writeKey(RestRequest http, EventsBody body) {
     JsonNode inBody = body.objects().get(0).path("writeKey");
     WriteKey key =
         inBody.isTextual()
             ? WriteKey.parse(inBody.textValue())
-            : WriteKey.ofBasic(request.headers().get(HttpHeaderNames.AUTHORIZATION));
+            : WriteKey.ofBasic(http.header("authorization"));
     if (key == null) {
       throw badWriteKey("missing");
     }
@@ -165,11 +162,11 @@ public final class EventsResource {
   }
 
   /** Returns null if there is no token; a client certificate may still identify the caller. */
-  private static @Nullable String authorization(AggregatedHttpRequest request, WriteKey key) {
+  private static @Nullable String authorization(RestRequest http, WriteKey key) {
     if (key.token() != null) {
       return "Bearer " + key.token();
     }
-    String header = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    String header = http.header("authorization");
     WriteKey basic = WriteKey.ofBasic(header);
     if (basic == null) {
       return header;
@@ -185,15 +182,15 @@ public final class EventsResource {
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // Nested, because a sent request may have counted.
-  private CompletableFuture<HttpResponse> recordMapped(
-      ServiceRequestContext context,
+  private CompletableFuture<RestResponse> recordMapped(
+      RestRequest http,
       Parameters parameters,
       String namespace,
       EventsBody body,
       boolean allSegment) {
     boolean segment = allSegment || ForeignEvents.isSegment(body.objects().get(0));
     return map(
-            context,
+            http,
             parameters,
             namespace,
             body,
@@ -201,14 +198,14 @@ public final class EventsResource {
                 allSegment || ForeignEvents.isForeign(parameters, body)
                     ? new ForeignEvents(parameters, metrics).read(body, allSegment)
                     : EventsDocument.read(body, ForeignEvents.zone(parameters), metrics.timeZone()))
-        .thenApply(sent -> record(context, parameters, namespace, sent, segment))
-        .exceptionally(failure -> unsent(context, Errors.unwrap(failure)))
+        .thenApply(sent -> record(http, parameters, namespace, sent, segment))
+        .exceptionally(failure -> unsent(Errors.unwrap(failure)))
         .thenCompose(Function.identity());
   }
 
   /** Maps events by the cached definitions, and again by the stored ones if a metric may be new. */
   private CompletableFuture<SentEvents> map(
-      ServiceRequestContext context,
+      RestRequest http,
       Parameters parameters,
       String namespace,
       EventsBody body,
@@ -222,7 +219,7 @@ public final class EventsResource {
     Function<NamespaceDefinition, CompletableFuture<MappedMetrics>> metrics =
         definition ->
             snapshots
-                .stateOf(definition, parameters)
+                .stateOf(http.call(), definition, parameters)
                 .thenApply(state -> new MappedMetrics(definition, state.orElse(null)));
     return namespaces
         .resolve(namespace, "")
@@ -234,14 +231,14 @@ public final class EventsResource {
                   ? namespaces
                       .reload(namespace)
                       .thenCompose(metrics)
-                      .thenApplyAsync(mapping, context.eventLoop())
+                      .thenApplyAsync(mapping, http.loop())
                   : CompletableFuture.completedFuture(sent);
             },
-            context.eventLoop());
+            http.loop());
   }
 
-  private CompletableFuture<HttpResponse> record(
-      ServiceRequestContext context,
+  private CompletableFuture<RestResponse> record(
+      RestRequest http,
       Parameters parameters,
       String namespace,
       SentEvents parsed,
@@ -253,48 +250,46 @@ public final class EventsResource {
     if (returning != null && !returning.equals("count")) {
       throw Parameters.bad("returning", returning + " (expected: count)");
     }
-    RecordedEvents reply =
-        new RecordedEvents(context, parameters.reply(), sent, partial, returning != null);
+    RecordedEvents reply = new RecordedEvents(parameters.reply(), sent, partial, returning != null);
     if (sent.indexes().isEmpty()) {
-      return reply.of(RecordResponse.getDefaultInstance());
+      return CompletableFuture.completedFuture(reply.of(RecordResponse.getDefaultInstance()));
     }
-    Caller caller = RestAuthorizer.callerOf(context);
-    String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
+    Caller caller = http.caller();
+    String requestId = http.header(EventsDocument.REQUEST_ID_HEADER);
     // Segment's SDKs batch unrelated events, and drop all of them after a 4xx.
     boolean fromSdk = segment && requestId == null && !partial;
     RecordRequest unmarked =
-        EventsDocument.request(namespace, context.request().headers(), sent)
-            .setClusterId(context.request().headers().get(CLUSTER_HEADER, ""))
+        EventsDocument.request(namespace, http, sent)
+            .setClusterId(http.header(CLUSTER_HEADER, ""))
             .setPartial(partial || fromSdk)
             .setReturnCounts(returning != null)
             .setAgeMillis((int) number(parameters, "age_ms", Integer.MAX_VALUE))
             .setSequence(number(parameters, "sequence", Long.MAX_VALUE))
             .build();
     RecordRequest request = caller.writesBlind(namespace) ? Marks.blind(unmarked) : unmarked;
-    if (UnsafeRetries.isRetry(context.request().headers()::get) && UnsafeRetries.lacksId(request)) {
+    if (UnsafeRetries.isRetry(http::header) && UnsafeRetries.lacksId(request)) {
       meterUnsent(ErrorReason.ERROR_REASON_BAD_SESSION);
       // An error without counts tells the sender that the write is in doubt.
-      return RecordedEvents.failure(context, UnsafeRetries.rejection());
+      return CompletableFuture.completedFuture(RecordedEvents.failure(UnsafeRetries.rejection()));
     }
-    Duration timeout = timeout(context);
-    OrderHeaders.add(context, request, namespaces);
+    Duration timeout = timeout(http);
+    OrderHeaders.add(http, request, namespaces);
     if (sent.malformed().size() == sent.increments().size()) {
       sent.malformed().values().forEach(error -> meterUnsent(Errors.reasonOf(error)));
     }
     MalformedEvents malformed = new MalformedEvents(request, sent.malformed());
     return malformed
-        .send(() -> send(context, request, timeout))
+        .send(() -> droppedAfterDisconnect(http, calls.record(request, timeout)))
         .thenApply(response -> fromSdk ? forSdk(response) : response)
         // A direct call completes on a range's loop, which must not format responses.
-        .thenComposeAsync(reply::of, context.eventLoop().withoutContext())
-        .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
+        .thenApplyAsync(reply::of, http.loop())
+        .exceptionally(RecordedEvents::failure);
   }
 
   /** Rejects a request whose events were not all read, so that it counts as one rejection. */
-  private CompletableFuture<HttpResponse> unsent(
-      ServiceRequestContext context, Throwable rejection) {
+  private CompletableFuture<RestResponse> unsent(Throwable rejection) {
     meterUnsent(Errors.reasonOf(Errors.toProto(rejection)));
-    return RecordedEvents.nothing(context, rejection);
+    return CompletableFuture.completedFuture(RecordedEvents.nothing(rejection));
   }
 
   /** Adds to the shards' meter, which misses what no shard receives. */
@@ -306,22 +301,32 @@ public final class EventsResource {
         .increment();
   }
 
-  /** The parts that have not reached the journal are dropped when the sender disconnects. */
-  private CompletableFuture<RecordResponse> send(
-      ServiceRequestContext context, RecordRequest request, Duration timeout) {
-    CompletableFuture<RecordResponse> call = calls.record(request, timeout);
-    var _ = context.log().whenComplete().thenRun(() -> call.cancel(false));
-    return call;
+  /**
+   * Drops the parts of a write that have not reached the journal soon after its sender has left.
+   * Some senders never wait for a response, and only an overload should cost them a write.
+   */
+  private static <T> CompletableFuture<T> droppedAfterDisconnect(
+      RestRequest http, CompletableFuture<T> write) {
+    http.call()
+        .onEnd(() -> {
+          if (!write.isDone()) {
+            http.loop().schedule(() -> write.cancel(false), DISCONNECT_GRACE);
+          }
+        });
+    return write;
   }
 
   /** A sender shortens the timeout so that one failed range does not delay the others' outcomes. */
-  private static Duration timeout(ServiceRequestContext context) {
-    String text = context.request().headers().get(TIMEOUT_HEADER);
-    Long millis = text == null ? Long.valueOf(Long.MAX_VALUE) : Longs.tryParse(text);
-    if (millis == null || millis < 1) {
-      throw Parameters.bad(TIMEOUT_HEADER, text + " (expected: a positive integer)");
+  private static Duration timeout(RestRequest http) {
+    String text = http.header(RestRequest.TIMEOUT_HEADER);
+    Deadline deadline = http.call().transport().deadline();
+    if (deadline != null) {
+      return Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
     }
-    return RequestTimeouts.remaining(context, Math.min(millis, context.requestTimeoutMillis()));
+    if (text != null) {
+      throw Parameters.bad(RestRequest.TIMEOUT_HEADER, text + " (expected: a positive integer)");
+    }
+    return http.call().timeout();
   }
 
   private static long number(Parameters parameters, String name, long max) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.tallyring.access.Call;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -52,7 +53,7 @@ final class FirstSnapshots {
    * state has no entries only if the metrics are empty.
    */
   CompletableFuture<Optional<Map<String, String>>> stateOf(
-      NamespaceDefinition namespace, Parameters parameters) {
+      Call call, NamespaceDefinition namespace, Parameters parameters) {
     if (parameters.text("changes") == null || parameters.text("first_snapshot") != null) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -70,6 +71,7 @@ final class FirstSnapshots {
     }
     return admin
         .call(
+            call,
             AdminServiceGrpc.getGetMetricStatsMethod(),
             GetMetricStatsRequest.newBuilder().setNamespace(namespace.getName()).build())
         .thenApply(stats ->

@@ -1,11 +1,11 @@
 package org.tallyring.aggregator.web.ingest;
 
-import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.tallyring.aggregator.collect.NamespaceCache;
+import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -24,9 +24,9 @@ final class OrderHeaders {
       new Header("tallyring-minimums", 16, MetricDefinition::hasMinimum);
 
   private record Header(String name, int maxMetrics, Predicate<MetricDefinition> value) {
-    void set(ServiceRequestContext context, NamespaceDefinition namespace, Set<String> metrics) {
+    void set(RestRequest http, NamespaceDefinition namespace, Set<String> metrics) {
       if (!metrics.isEmpty()) {
-        context.setAdditionalResponseHeader(
+        http.setHeader(
             name,
             namespace.getMetricsList().stream()
                 .filter(metric -> metrics.contains(metric.getName()))
@@ -42,7 +42,7 @@ final class OrderHeaders {
   /**
    * Sets the headers if the definitions arrive before the response, which does not wait for them.
    */
-  static void add(ServiceRequestContext context, RecordRequest request, NamespaceCache namespaces) {
+  static void add(RestRequest http, RecordRequest request, NamespaceCache namespaces) {
     Set<String> valued = new HashSet<>();
     Set<String> subtracted = new HashSet<>();
     for (Increment increment : request.getIncrementsList()) {
@@ -66,8 +66,8 @@ final class OrderHeaders {
           namespaces
               .resolve(request.getNamespace(), "")
               .thenAccept(namespace -> {
-                GAUGES.set(context, namespace, valued);
-                MINIMUMS.set(context, namespace, subtracted);
+                GAUGES.set(http, namespace, valued);
+                MINIMUMS.set(http, namespace, subtracted);
               });
     }
   }

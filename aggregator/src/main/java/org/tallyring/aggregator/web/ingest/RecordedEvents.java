@@ -6,26 +6,17 @@ import com.google.common.collect.ListMultimap;
 import com.google.common.collect.MultimapBuilder;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Reply;
 import org.tallyring.aggregator.web.http.RestErrors;
+import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.recording.QuotaResults;
@@ -49,7 +40,6 @@ final class RecordedEvents {
       Pattern.compile(
           "(?<=^increments\\[|^skipped because another increment was rejected: increments\\[)\\d{1,4}(?=])");
 
-  private final ServiceRequestContext context;
   private final Reply reply;
   private final SentEvents sent;
   private final boolean partial;
@@ -58,21 +48,15 @@ final class RecordedEvents {
   /**
    * @param partial whether the rows include the duplicates
    */
-  RecordedEvents(
-      ServiceRequestContext context,
-      Reply reply,
-      SentEvents sent,
-      boolean partial,
-      boolean returnsCounts) {
+  RecordedEvents(Reply reply, SentEvents sent, boolean partial, boolean returnsCounts) {
     this.reply = reply;
-    this.context = context;
     this.sent = sent;
     this.partial = partial;
     this.returnsCounts = returnsCounts;
   }
 
   /** Converts a shard's response. */
-  CompletableFuture<HttpResponse> of(RecordResponse result) {
+  RestResponse of(RecordResponse result) {
     if (!result.hasError()) {
       ObjectNode document = Json.object();
       putSuccessCounts(document, result.getApplied(), result.getDuplicate());
@@ -84,25 +68,23 @@ final class RecordedEvents {
         addRows(document.putArray("rows"), result, sent.indexes(), partial);
       }
       putCounts(document, result);
-      return CompletableFuture.completedFuture(
-          HttpResponse.of(HttpStatus.OK, MediaType.JSON_UTF_8, reply.bytes(document)));
+      return RestResponse.of(200, RestResponse.JSON, reply.bytes(document));
     }
     long wait = longestWait(result);
-    if (wait > 0) {
-      context.addAdditionalResponseHeader(HttpHeaderNames.RETRY_AFTER, (wait + 999) / 1_000);
-    }
-    return error(
-        context,
-        Errors.fromProto(result.getError()),
-        document -> {
-          document.put("message", renumbered(document.path("message").asText(), sent.indexes()));
-          putSuccessCounts(document, result.getApplied(), result.getDuplicate());
-          putFailureCounts(
-              document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
-          addRows(document.putArray("rows"), result, sent.indexes(), partial);
-          putCounts(document, result);
-          putWait(document, wait);
-        });
+    RestResponse error =
+        RestErrors.of(
+            Errors.fromProto(result.getError()),
+            document -> {
+              document.put(
+                  "message", renumbered(document.path("message").asText(), sent.indexes()));
+              putSuccessCounts(document, result.getApplied(), result.getDuplicate());
+              putFailureCounts(
+                  document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
+              addRows(document.putArray("rows"), result, sent.indexes(), partial);
+              putCounts(document, result);
+              putWait(document, wait);
+            });
+    return wait > 0 ? error.with("retry-after", Long.toString((wait + 999) / 1_000)) : error;
   }
 
   /** Other errors have their own retry delay. */
@@ -177,24 +159,22 @@ final class RecordedEvents {
   }
 
   /** Builds the response to a request that was rejected before any event was sent to a shard. */
-  static CompletableFuture<HttpResponse> nothing(
-      ServiceRequestContext context, Throwable rejection) {
-    return error(context, rejection, document -> putSuccessCounts(document, 0, 0));
+  static RestResponse nothing(Throwable rejection) {
+    return RestErrors.of(rejection, document -> putSuccessCounts(document, 0, 0));
   }
 
   /**
    * Builds the response to a failed shard call. If the error has no summary, as after a lost
    * connection, the outcome is unknown and no counts are reported.
    */
-  static CompletableFuture<HttpResponse> failure(ServiceRequestContext context, Throwable failure) {
+  static RestResponse failure(Throwable failure) {
     for (Any detail : Errors.toProto(failure).getDetailsList()) {
       if (!detail.is(RecordSummary.class)) {
         continue;
       }
       try {
         RecordSummary summary = detail.unpack(RecordSummary.class);
-        return error(
-            context,
+        return RestErrors.of(
             failure,
             document -> {
               putSuccessCounts(document, summary.getApplied(), summary.getDuplicate());
@@ -205,23 +185,7 @@ final class RecordedEvents {
         break;
       }
     }
-    return CompletableFuture.failedFuture(failure);
-  }
-
-  private static CompletableFuture<HttpResponse> error(
-      ServiceRequestContext context, Throwable failure, Consumer<ObjectNode> recorded) {
-    return new RestErrors()
-        .onServiceException(context, failure)
-        .aggregate()
-        .thenApply(response -> {
-          try {
-            ObjectNode document = (ObjectNode) Json.read(response.content().array());
-            recorded.accept(document);
-            return HttpResponse.of(response.headers(), HttpData.wrap(Json.bytes(document)));
-          } catch (IOException impossible) {
-            throw new UncheckedIOException("an error's document is not JSON", impossible);
-          }
-        });
+    return RestErrors.of(failure, document -> {});
   }
 
   private static void putSuccessCounts(ObjectNode document, int applied, int duplicate) {

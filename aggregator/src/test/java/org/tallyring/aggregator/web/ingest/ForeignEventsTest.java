@@ -4,14 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.common.RequestHeadersBuilder;
-import com.linecorp.armeria.server.HttpStatusException;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -26,9 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.aggregator.fake.FakeRequest;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RequestBody;
+import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.Increment;
@@ -42,19 +35,12 @@ class ForeignEventsTest {
   private static final long TIME = 1_796_136_096_000L;
 
   private static SentEvents sent(String query, byte[] body, String... headers) {
-    String path = "/v1/namespaces/shop/events" + query;
-    RequestHeadersBuilder builder = RequestHeaders.builder(HttpMethod.POST, path);
-    for (int i = 0; i < headers.length; i += 2) {
-      builder.add(headers[i], headers[i + 1]);
-    }
-    ServiceRequestContext context = ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, path));
-    Parameters parameters = new Parameters(context, ForeignEvents.PARAMETERS);
+    RestRequest request = FakeRequest.post(query.replaceFirst("^\\?", ""), body, headers);
+    Parameters parameters = new Parameters(request, ForeignEvents.PARAMETERS);
     ForeignEvents mapping =
         new ForeignEvents(
             parameters, new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null));
-    EventsBody parsed =
-        EventsBody.of(
-            AggregatedHttpRequest.of(builder.build(), HttpData.wrap(body)), new RequestMemory());
+    EventsBody parsed = EventsBody.of(request, EventsBody.decompress(request));
     return ForeignEvents.isForeign(parameters, parsed)
         ? mapping.read(parsed, /* allSegment= */ false)
         : EventsDocument.read(parsed, null, null);
@@ -392,8 +378,7 @@ class ForeignEventsTest {
   void appliesTheBodyLimitAfterDecompression() throws IOException {
     byte[] bomb = gzipped(" ".repeat(2 * RequestBody.MAX_BYTES));
     assertThatThrownBy(() -> sent("", bomb, "content-encoding", "gzip"))
-        .isInstanceOf(HttpStatusException.class)
-        .hasMessageContaining("413");
+        .hasMessage("RESOURCE_EXHAUSTED: request: too large (expected: at most 8 MiB)");
   }
 
   @Test

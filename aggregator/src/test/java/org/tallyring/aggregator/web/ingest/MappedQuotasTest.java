@@ -3,16 +3,10 @@ package org.tallyring.aggregator.web.ingest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.linecorp.armeria.common.AggregatedHttpRequest;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.aggregator.fake.FakeRequest;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.proto.v1.LimitedDelta;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -23,15 +17,12 @@ class MappedQuotasTest {
 
   private static EventsBody body(String fields) {
     byte[] json = ("{" + fields.replace('\'', '"') + "}").getBytes(UTF_8);
-    return EventsBody.of(
-        AggregatedHttpRequest.of(RequestHeaders.of(HttpMethod.POST, "/"), HttpData.wrap(json)),
-        new RequestMemory());
+    return EventsBody.of(FakeRequest.post("", json), json);
   }
 
   private static SentEvents mapped(String query, String fields) {
-    var context = ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, "/?" + query));
     return new ForeignEvents(
-            new Parameters(context, ForeignEvents.PARAMETERS),
+            new Parameters(FakeRequest.post(query, new byte[0]), ForeignEvents.PARAMETERS),
             new MappedMetrics(NamespaceDefinition.getDefaultInstance(), null))
         .read(body(fields), /* allSegment= */ false);
   }

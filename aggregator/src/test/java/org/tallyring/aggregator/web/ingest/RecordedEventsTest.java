@@ -2,19 +2,15 @@ package org.tallyring.aggregator.web.ingest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.linecorp.armeria.common.AggregatedHttpResponse;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Reply;
+import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordResponse;
@@ -26,13 +22,6 @@ final class RecordedEventsTest {
   private static final SentEvents SENT =
       EventsDocument.read(
           new EventsBody(Collections.nCopies(10, Json.object()), false), null, null);
-
-  private final ServiceRequestContext context =
-      ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, "/v1/namespaces/default/events"));
-
-  private static AggregatedHttpResponse read(CompletableFuture<HttpResponse> response) {
-    return response.join().aggregate().join();
-  }
 
   @Test
   void anErrorHasOutcomeCountsAndListsUncountedEvents() {
@@ -57,14 +46,10 @@ final class RecordedEventsTest {
             .setError(Errors.toProto(conflict))
             .build();
 
-    AggregatedHttpResponse response =
-        read(
-            new RecordedEvents(
-                    context, new Reply(context.request().headers(), false), SENT, false, false)
-                .of(result));
+    RestResponse response = new RecordedEvents(new Reply(false), SENT, false, false).of(result);
 
-    assertThat(response.status().code()).isEqualTo(409);
-    assertThat(response.contentUtf8())
+    assertThat(response.status()).isEqualTo(409);
+    assertThat(new String(response.body(), StandardCharsets.UTF_8))
         .isEqualTo(
             "{\"code\":\"ALREADY_EXISTS\",\"reason\":\"EVENT_ID_CONFLICT\","
                 + "\"message\":\"contradicted\",\"applied\":1,\"duplicate\":1,\"rejected\":1,"
@@ -79,10 +64,10 @@ final class RecordedEventsTest {
     StatusRuntimeException rejection =
         Errors.invalid(ErrorReason.ERROR_REASON_BAD_DELTA, "delta", "delta: 0");
 
-    AggregatedHttpResponse response = read(RecordedEvents.nothing(context, rejection));
+    RestResponse response = RecordedEvents.nothing(rejection);
 
-    assertThat(response.status().code()).isEqualTo(400);
-    assertThat(response.contentUtf8())
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(new String(response.body(), StandardCharsets.UTF_8))
         .endsWith("\"message\":\"delta: 0\",\"applied\":0,\"duplicate\":0}");
   }
 
@@ -95,13 +80,11 @@ final class RecordedEventsTest {
             "full",
             Duration.ofSeconds(3));
 
-    AggregatedHttpResponse response =
-        read(
-            new RecordedEvents(
-                    context, new Reply(context.request().headers(), false), SENT, false, false)
-                .of(RecordResponse.newBuilder().setError(Errors.toProto(overloaded)).build()));
+    RestResponse response =
+        new RecordedEvents(new Reply(false), SENT, false, false)
+            .of(RecordResponse.newBuilder().setError(Errors.toProto(overloaded)).build());
 
-    assertThat(response.status().code()).isEqualTo(429);
-    assertThat(response.headers().get("retry-after")).isEqualTo("3");
+    assertThat(response.status()).isEqualTo(429);
+    assertThat(response.headers().get("retry-after")).containsExactly("3");
   }
 }

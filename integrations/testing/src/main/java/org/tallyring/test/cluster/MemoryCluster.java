@@ -1,29 +1,18 @@
 package org.tallyring.test.cluster;
 
-import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.protobuf.services.HealthStatusManager;
-import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.AuthInterceptor;
-import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
-import org.tallyring.aggregator.server.AggregatorServices;
 import org.tallyring.node.ProcessMetrics;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.controller.ControllerSettings;
@@ -33,7 +22,6 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
-import org.tallyring.shardserver.peer.ErrorInterceptor;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
 
@@ -51,9 +39,6 @@ final class MemoryCluster implements AutoCloseable {
   /** Each range adds a few milliseconds to startup, and tests have few keys. */
   private static final int RANGES = 4;
 
-  /** The shortest permitted interval between keepalive pings. */
-  private static final int MIN_PING_INTERVAL_SECONDS = 1;
-
   private static final int READY_TIMEOUT_SECONDS = 120;
 
   private final int port;
@@ -61,9 +46,6 @@ final class MemoryCluster implements AutoCloseable {
 
   /** The started components, newest first, which is the order in which they are stopped. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
-
-  private @Nullable AggregatorServer rest;
-  private boolean restStopped;
 
   private MemoryCluster(int port) {
     this.port = port;
@@ -97,64 +79,15 @@ final class MemoryCluster implements AutoCloseable {
             snapshots,
             ShardClock.trusting(InstantSource.system()),
             metrics));
-    AggregatorServices aggregator =
-        AggregatorServices.start(aggregatorConfig(), AdmissionControl.ofProcess());
+    AggregatorServer aggregator =
+        AggregatorServer.start(aggregatorConfig(), StateMemory.ofProcess()::warning);
     parts.push(aggregator);
-    Server grpc = overGrpc(aggregator).start();
-    parts.push(grpc::shutdownNow);
     aggregator.complete().copy().orTimeout(READY_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
-    parts.push(this::stopRest);
-    parts.push(ClusterPort.open(port, grpc.getPort(), this::restPort));
-  }
-
-  private static Server overGrpc(AggregatorServices aggregator) {
-    NettyServerBuilder server = NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0));
-    aggregator.grpcServices().forEach(server::addService);
-    return server
-        .addService(new HealthStatusManager().getHealthService())
-        .addService(ProtoReflectionServiceV1.newInstance())
-        // The last interceptor runs first, so it sees the others' rejections.
-        .intercept(new AuthInterceptor(ServerSecurity.NONE.authenticator()))
-        .intercept(new ErrorInterceptor())
-        .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
-        .permitKeepAliveTime(MIN_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
-        .permitKeepAliveWithoutCalls(true)
-        .directExecutor()
-        .build();
-  }
-
-  /** The port of the REST server, which is started on first use. */
-  private int restPort() {
-    AggregatorServer restServer = rest();
-    try {
-      restServer.complete().get();
-    } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException(
-          "port " + port + " was closed before the cluster responded", e);
-    }
-    return restServer.port();
-  }
-
-  private synchronized AggregatorServer rest() {
-    if (restStopped) {
-      throw new IllegalStateException("port " + port + " is closed");
-    }
-    if (rest == null) {
-      rest = AggregatorServer.start(aggregatorConfig(), StateMemory.ofProcess()::warning);
-    }
-    return rest;
-  }
-
-  private synchronized void stopRest() {
-    restStopped = true;
-    if (rest != null) {
-      rest.close();
-    }
   }
 
   private AggregatorConfig aggregatorConfig() {
     return new AggregatorConfig(
-        HOST, 0, List.of(HOST + ":" + (port + 1)), InstantSource.system(), metrics);
+        HOST, port, List.of(HOST + ":" + (port + 1)), InstantSource.system(), metrics);
   }
 
   private ShardServerSettings shardSettings() {

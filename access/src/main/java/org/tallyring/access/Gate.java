@@ -1,0 +1,54 @@
+package org.tallyring.access;
+
+import io.grpc.StatusRuntimeException;
+import java.time.InstantSource;
+import java.util.function.Consumer;
+import org.tallyring.access.overload.Entrance;
+
+/**
+ * Authenticates, bounds and admits the calls of one server, whatever their protocol. Each {@link
+ * Call} passes it once. Thread-safe.
+ */
+public final class Gate {
+
+  final Authenticator authenticator;
+  final InFlightCalls inFlight;
+  final Entrance entrance;
+  final DeniedCallLog denials;
+  private final GracefulShutdown shutdown = new GracefulShutdown();
+
+  public Gate(
+      ServerSecurity security, InFlightCalls inFlight, Entrance entrance, InstantSource clock) {
+    this(security.authenticator(), new DeniedCallLog(security, clock), inFlight, entrance);
+  }
+
+  Gate(
+      Authenticator authenticator,
+      DeniedCallLog denials,
+      InFlightCalls inFlight,
+      Entrance entrance) {
+    this.authenticator = authenticator;
+    this.inFlight = inFlight;
+    this.entrance = entrance;
+    this.denials = denials;
+  }
+
+  /**
+   * Creates the call for a request whose headers have arrived.
+   *
+   * @param abort responds with an error, on any thread, unless the call has its response
+   */
+  public Call open(
+      MethodPolicy policy, Transport transport, Consumer<StatusRuntimeException> abort) {
+    return new Call(this, policy, transport, abort);
+  }
+
+  public GracefulShutdown shutdown() {
+    return shutdown;
+  }
+
+  /** Whether authentication is disabled. */
+  public boolean isOpen() {
+    return authenticator.isOpen();
+  }
+}

@@ -1,0 +1,36 @@
+package org.tallyring.shardserver.grpc;
+
+import io.grpc.BindableService;
+import io.grpc.ServerBuilder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.Gate;
+import org.tallyring.access.GrpcJavaCodec;
+import org.tallyring.access.InFlightCalls;
+import org.tallyring.access.MethodTable;
+import org.tallyring.access.ServerSecurity;
+import org.tallyring.access.overload.AdmissionControl;
+import org.tallyring.access.overload.Entrance;
+
+/** Serves a test's service behind the gate of an open server. */
+final class GatedServices {
+
+  private GatedServices() {}
+
+  static <B extends ServerBuilder<B>> B add(B server, BindableService service) {
+    Gate gate =
+        new Gate(
+            ServerSecurity.NONE,
+            new InFlightCalls(Integer.MAX_VALUE),
+            new Entrance(
+                new AdmissionControl(),
+                new SimpleMeterRegistry(),
+                "test",
+                CompletableFuture::completedFuture),
+            InstantSource.system());
+    new GrpcJavaCodec(gate, Runnable::run)
+        .addTo(server, new MethodTable(request -> false).add(service.bindService()));
+    return server;
+  }
+}
