@@ -30,9 +30,10 @@ final class BenchIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   private static JsonNode bench(int rate, String... options) throws IOException {
+    // A new server with TLS takes seconds to acknowledge its first batches.
     List<String> arguments =
         new ArrayList<>(
-            List.of("bench", "--seconds", "2", "--warm-up", "1", "--rate", Integer.toString(rate)));
+            List.of("bench", "--seconds", "2", "--warm-up", "4", "--rate", Integer.toString(rate)));
     arguments.addAll(List.of("--keys", "1000", "--verify", "--output", "json"));
     arguments.addAll(List.of(options));
     TallyProcess bench = processes.start("bench", JVM, arguments);

@@ -20,14 +20,6 @@ public final class StandaloneProcess implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-  /** The JIT options of a standalone server; the {@code tally} script explains them. */
-  private static final List<String> JIT_OPTIONS =
-      List.of(
-          "-XX:FreqInlineSize=50",
-          "-XX:InlineSmallCode=400",
-          "-XX:MaxInlineLevel=6",
-          "-XX:LoopMaxUnroll=4");
-
   private final ServerProcess process;
   private final String address;
   private final Path data;
@@ -82,8 +74,6 @@ public final class StandaloneProcess implements AutoCloseable {
     command.add("-Xmx" + settings.heap());
     command.add("-XX:+ExitOnOutOfMemoryError");
     command.addAll(HugePages.javaOptions());
-
-    command.addAll(JIT_OPTIONS);
     command.addAll(settings.javaOptions());
     command.addAll(List.of("-jar", settings.jar().toString(), "standalone"));
     command.addAll(List.of("--data", data.toString()));
