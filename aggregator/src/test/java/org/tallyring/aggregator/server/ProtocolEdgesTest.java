@@ -140,7 +140,8 @@ final class ProtocolEdgesTest {
 
   @Test
   void respondsToEveryPipelinedRequest() throws IOException {
-    String head = "GET /livez HTTP/1.1\r\nhost: localhost";
+    // This route waits for a shard, so the requests queue up.
+    String head = "GET /v1/namespaces HTTP/1.1\r\nhost: localhost";
 
     assertThat(
             exchange((head + "\r\n\r\n").repeat(299) + head).splitWithDelimiters("HTTP/1.1 200", 0))
