@@ -110,6 +110,9 @@ public final class Admission {
     if (finalRejections.repeat(present)) {
       return new Verdict.Handled();
     }
+    if (!SessionCheck.prefetch(present, prefetch)) {
+      return new Verdict.AwaitPrefetch();
+    }
     Submission submission = sessions.scoped(finalRejections.watched(present));
     Candidate batch = candidate(submission, prefetch);
     List<Check> steps = received.batch().recovered() ? checksOfRecovered : checks;
@@ -133,7 +136,8 @@ public final class Admission {
   /** Advances the prefetch of a batch that waits behind others; false if it must run. */
   public boolean prefetch(Submission received, Prefetch prefetch) {
     NamespaceDefinition namespace = definitions.present(received.namespace());
-    if (!prefetch.load(namespace.getUid())) {
+    if (!SessionCheck.prefetch(received.in(namespace), prefetch)
+        || !prefetch.load(namespace.getUid())) {
       return false;
     }
     if (!prefetch.needsRows(namespace.getUid())) {

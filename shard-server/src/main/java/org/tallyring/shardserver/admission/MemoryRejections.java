@@ -191,8 +191,7 @@ final class MemoryRejections {
       case HITS -> "Retry when they have expired, or shorten the horizon";
       case LABELS -> "Delete the metric, and use labels with fewer values";
       case EVENT_IDS -> "Retry when they have been flushed";
-      case REQUESTS ->
-          "Retry when they expire after an hour, and reuse request ids with a sequence";
+      case REQUESTS -> "Retry when they have been flushed, or have expired after an hour";
       case SOURCE_POSITIONS -> "Delete the metrics that were imported";
       case RULES -> "Delete threshold rules";
     };

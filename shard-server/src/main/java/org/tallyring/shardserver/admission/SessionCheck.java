@@ -2,8 +2,10 @@ package org.tallyring.shardserver.admission;
 
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.Prefetch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.topology.window.Elapsed;
@@ -34,6 +36,15 @@ final class SessionCheck implements Check {
     this.pipeline = pipeline;
     this.rate = rate;
     this.termStartMillis = termStartMillis;
+  }
+
+  /** Looks up the sessions that a batch can belong to; false if the prefetch must run. */
+  static boolean prefetch(Submission submission, Prefetch prefetch) {
+    return !prefetch.needsSessions()
+        || prefetch.findSessions(
+            submission.request() == null
+                ? List.of(submission.sessionId())
+                : List.of(submission.sessionId(), submission.namespacedSessionId()));
   }
 
   /**

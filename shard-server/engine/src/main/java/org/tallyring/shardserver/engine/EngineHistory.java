@@ -24,6 +24,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
+import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.range.HeldNamespace;
 import org.tallyring.shardserver.engine.snapshot.RangeCheckpoint;
@@ -104,19 +105,23 @@ public final class EngineHistory {
   }
 
   /**
-   * Loads the event id filters, which lookups otherwise do on first use. Blocks.
+   * Loads the filters of event ids and request ids, which lookups otherwise do on first use.
+   * Blocks.
    *
    * @return by file, the filters that take no heap
    */
   public Map<Long, ByteBuffer> loadFilters() {
     Map<Long, ByteBuffer> mapped = new HashMap<>();
     eventIds().forEach(ids -> ids.loadFilters(mapped));
+    state.sessions.runs().loadFilters(mapped);
     return mapped;
   }
 
-  /** The locations of the event id filters, for a snapshot's reference. */
+  /** The locations of those filters, for a snapshot's reference. */
   public List<FileRegion> filterRegions() {
-    return eventIds().flatMap(EventIds::filterRegions).toList();
+    return Stream.concat(
+            eventIds().flatMap(EventIds::filterRegions), state.sessions.runs().filterRegions())
+        .toList();
   }
 
   /** See {@link EventIds#runHits}. */

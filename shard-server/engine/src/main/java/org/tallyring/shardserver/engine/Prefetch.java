@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine;
 
 import com.google.common.collect.Iterables;
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +21,8 @@ import org.tallyring.shardserver.history.Blob;
 
 /**
  * Fetches what one write needs from history files, so that neither admission nor apply blocks the
- * range's writer: the record of its namespace, then archives and event ids. It only saves reads.
- * Without it, apply reaches the same state.
+ * range's writer: its request id, the record of its namespace, then archives and event ids. It only
+ * saves reads. Without it, apply reaches the same state.
  *
  * <p>The writer calls {@link #load} or {@code prepare}. While that returns false, another thread
  * calls {@link #run}, and the writer repeats its call. The namespace stays loaded until {@link
@@ -41,6 +42,23 @@ public final class Prefetch {
   Prefetch(EngineState state, EngineHistory history) {
     this.state = state;
     this.history = history;
+  }
+
+  /** Whether sessions can be in history files, and so need {@link #findSessions}. */
+  public boolean needsSessions() {
+    return !state.sessions.runs().isEmpty();
+  }
+
+  /** Looks up the sessions that admission reads next. */
+  public boolean findSessions(List<ByteString> ids) {
+    return state.sessions.prefetch(ids, reads());
+  }
+
+  private DeferredReads reads() {
+    if (reads == null) {
+      reads = new DeferredReads();
+    }
+    return reads;
   }
 
   /** Loads a namespace, if the range holds it. */
@@ -153,12 +171,9 @@ public final class Prefetch {
 
   /** Runs a step that needs a blob if it has been read, and otherwise adds it to the reads. */
   private boolean fetch(Blob blob, Runnable step) {
-    if (reads == null) {
-      reads = new DeferredReads();
-    }
     try {
       return state.history.attempt(
-          reads,
+          reads(),
           () -> {
             boolean isRead = state.history.request(blob);
             if (isRead) {

@@ -211,7 +211,7 @@ public final class RangeEngine {
     if (state.history.has(Feature.NAMESPACE_SESSIONS)) {
       // The restored counts may include a request that is still being retried.
       if (!replaced || !state.history.has(Feature.REQUEST_CONTEXTS)) {
-        state.sessions.removeRequests(uid);
+        state.sessions.removeRequests(uid, state.time.millis());
         state.rejections.removeRequests(uid);
       }
       while (state.deletedNamespaceUids.size() > MAX_DELETED_UIDS) {

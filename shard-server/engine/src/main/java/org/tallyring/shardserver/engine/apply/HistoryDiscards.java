@@ -26,9 +26,9 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * Discards the {@link StoredParts} that an operator has abandoned.
  *
- * <p>A discard empties whole buckets, and expires all event ids up to a time. Dropping only the
- * unreadable layers would lose less, but the result would depend on when the range was flushed, and
- * a replay would reach a different state.
+ * <p>A discard empties whole buckets, and expires all event ids or request ids up to a time.
+ * Dropping only the unreadable layers would lose less, but the result would depend on when the
+ * range was flushed, and a replay would reach a different state.
  */
 public final class HistoryDiscards {
 
@@ -57,6 +57,9 @@ public final class HistoryDiscards {
               .setWindow(SnapshotFormat.numberOf(bucket.level()))
               .setStartMillis(bucket.startMillis());
         }
+        case REQUEST_IDS ->
+            entry.setRequestIdsUntilMillis(
+                Math.max(part.endMillis(), entry.getRequestIdsUntilMillis()));
         case EVENT_IDS ->
             entry.putEventIdsUntil(
                 uid,
@@ -75,6 +78,9 @@ public final class HistoryDiscards {
    */
   public static void apply(EngineState state, HistoryDiscarded entry, long batch) {
     entry.getNamespaceUidsList().forEach(uid -> reset(state, uid));
+    if (entry.getRequestIdsUntilMillis() != 0) {
+      state.sessions.discardRequests(entry.getRequestIdsUntilMillis());
+    }
     Set<Long> affected = new HashSet<>(entry.getEventIdsUntilMap().keySet());
     entry.getArchivesList().forEach(archive -> affected.add(archive.getNamespaceUid()));
     entry.getBucketsList().forEach(bucket -> affected.add(bucket.getNamespaceUid()));

@@ -7,11 +7,12 @@ import org.tallyring.topology.window.Interval;
  * A part of a history file, and the state that is lost if it cannot be read.
  *
  * @param length in bytes; 0 for the whole file
- * @param metric empty for a record and for event ids
+ * @param namespace empty for request ids
+ * @param metric empty for a record and for ids
  * @param labelled whether the part holds only counts by label
  * @param bucket the interval of a layer; otherwise null
- * @param endMillis for event ids, the time before which all of them were accepted; for an archive,
- *     the time by which the lost buckets end
+ * @param endMillis for ids, the time before which all of them were accepted; for an archive, the
+ *     time by which the lost buckets end
  */
 public record StoredPart(
     Kind kind,
@@ -33,6 +34,7 @@ public record StoredPart(
     RECORD,
     ARCHIVE,
     LAYER,
-    EVENT_IDS
+    EVENT_IDS,
+    REQUEST_IDS
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.batch;
 
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -45,14 +46,28 @@ public record ReceivedBatch(
 
   /** Serializes a batch that this process built. */
   public static ReceivedBatch of(RecordBatch batch) {
-    return wellFormed(batch.toByteString());
+    return of(batch, BatchMarks.getDefaultInstance());
   }
 
-  /** The same with marks. The bytes are flattened, because parsing a rope is slower. */
+  /** The same with marks. The bytes are flat, because parsing a rope is slower. */
   public static ReceivedBatch of(RecordBatch batch, BatchMarks marks) {
-    return wellFormed(
-        UnsafeByteOperations.unsafeWrap(
-            batch.toByteString().concat(marks.toByteString()).toByteArray()));
+    long increments = batch.getKeyLengthsCount();
+    for (int row = 0; row < batch.getRepeatsCount(); row++) {
+      increments += extraIncrements(batch.getRepeats(row));
+    }
+    return new ReceivedBatch(
+        UnsafeByteOperations.unsafeWrap(Bytes.concat(batch.toByteArray(), marks.toByteArray())),
+        batch.getNamespace(),
+        batch.getRangeId(),
+        batch.getSequence(),
+        List.copyOf(batch.getMetricsList()),
+        increments,
+        batch.getAgeMillis(),
+        marks.getRequestFingerprint(),
+        marks.getOtherRequestFingerprint(),
+        batch.getRejectionIsFinal(),
+        marks.getBlind(),
+        batch.hasRecovered());
   }
 
   /** The same batch as a blind one. The last occurrence of a field overrides the producer's. */

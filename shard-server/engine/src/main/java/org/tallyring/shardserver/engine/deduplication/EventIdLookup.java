@@ -97,7 +97,7 @@ public final class EventIdLookup {
 
   /** Loads the runs' filters, which the lookup otherwise does when it runs. Blocks. */
   public void loadFilters() {
-    StoredRun.loadFilters(runs);
+    RunIndex.load(StoredRun.indexesOf(runs));
   }
 
   private void probe(List<Search> searches) {
@@ -108,7 +108,7 @@ public final class EventIdLookup {
     // Oldest first, so that the newest entry of an id wins.
     for (EventIdRun run : runs) {
       if (run instanceof StoredRun stored) {
-        stored.probe(hashes, hashes.length, candidates);
+        stored.index.probe(hashes, hashes.length, candidates);
       } else {
         Arrays.fill(candidates, true);
       }

@@ -314,19 +314,13 @@ public final class EventIds {
    * Loads the filters of those files, and adds the ones outside the heap to a map by file. Blocks.
    */
   public void loadFilters(Map<Long, ByteBuffer> mapped) {
-    StoredRun.loadFilters(runs);
-    for (StoredRun run : storedRuns().toList()) {
-      ByteBuffer filter = run.mapped();
-      if (filter != null && filter.isDirect()) {
-        mapped.put(run.reference().getFile(), filter);
-      }
-    }
+    RunIndex.load(StoredRun.indexesOf(runs), mapped);
   }
 
   /** The locations of those filters, except in blobs, which are not mapped. */
   public Stream<FileRegion> filterRegions() {
     return storedRuns()
-        .map(StoredRun::filterRegion)
+        .map(run -> run.index.region())
         .filter(region -> !Blob.isBlob(region.getFile()));
   }
 

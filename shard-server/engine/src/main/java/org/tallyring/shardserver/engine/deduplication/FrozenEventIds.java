@@ -1,13 +1,11 @@
 package org.tallyring.shardserver.engine.deduplication;
 
-import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.shardserver.history.Blob;
-import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -86,28 +84,12 @@ public final class FrozenEventIds {
     if (stored.size() == runs.size()) {
       return;
     }
-    int mergeable = 0;
-    while (true) {
-      try {
-        merge(stored, mergeable, files, newFile);
-        return;
-      } catch (HistoryException e) {
-        // An unreadable run stays as it is. Only newer ones can be merged, to preserve their order.
-        long file = e.unreadableFile().orElseThrow(() -> e);
-        mergeable = 1 + Iterables.indexOf(stored, run -> run.getFile() == file);
-      }
-    }
+    long newIds = runs.stream().skip(stored.size()).mapToLong(EventIdRun::count).sum();
+    RunMerge.run(stored, newIds, merge -> write(merge, files, newFile));
   }
 
-  /** Merges the runs on the heap with some of the stored runs from index {@code mergeable} on. */
-  private void merge(
-      List<EventIdRunReference> stored,
-      int mergeable,
-      HistoryFiles files,
-      Supplier<HistoryFileWriter> newFile) {
-    long newIds = runs.stream().skip(stored.size()).mapToLong(EventIdRun::count).sum();
-    RunMerge merge = RunMerge.of(stored.subList(mergeable, stored.size()), newIds);
-    inputs = runs.subList(mergeable + merge.first(), runs.size());
+  private void write(RunMerge merge, HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
+    inputs = runs.subList(merge.first(), runs.size());
     EventIdCursor ids = EventIdCursor.union(inputs, expiredBefore());
     if (ids.next()) {
       EventIdRunReference reference =

@@ -25,6 +25,10 @@ final class NamespaceBytes {
     return byNamespace.getOrDefault(namespaceUid, 0L);
   }
 
+  void forEachNamespace(LongConsumer visitor) {
+    byNamespace.keySet().forEach(visitor::accept);
+  }
+
   long total() {
     return total;
   }

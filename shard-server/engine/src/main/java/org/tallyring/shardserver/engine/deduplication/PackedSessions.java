@@ -6,18 +6,18 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores sessions losslessly, in about 32 bytes for a request id with a quota's decision.
  *
- * <p>Sessions of one namespace whose times differ only in the low 16 bits form a <em>cohort</em>. A
- * record has the cohort's number and whether a sequence follows, the sequence unless it is 1, those
- * 16 bits, the fingerprint and the results.
+ * <p>Sessions of one kind and namespace whose times differ only in the low 16 bits form a
+ * <em>cohort</em>. A record has the cohort's number and whether a sequence follows, the sequence
+ * unless it is 1, those 16 bits, the fingerprint and the results.
  */
 final class PackedSessions {
 
@@ -26,7 +26,7 @@ final class PackedSessions {
 
   private static final int MAX_HEADER_BYTES = 2 * Varints.MAX_BYTES + Character.BYTES + Long.BYTES;
 
-  private record CohortKey(long namespaceUid, long startMillis) {}
+  private record CohortKey(long namespaceUid, long startMillis, boolean ofRequests) {}
 
   private static final class Cohort {
     final CohortKey key;
@@ -44,6 +44,7 @@ final class PackedSessions {
   private final List<Cohort> byNumber = new ArrayList<>();
   private final Map<CohortKey, Cohort> byKey = new HashMap<>();
   private final BitSet usedNumbers = new BitSet();
+  private long requestBytes;
 
   /** The session last read or written, because each batch looks its own up several times. */
   private @Nullable Session latest;
@@ -52,7 +53,7 @@ final class PackedSessions {
     records = new RecordPages();
   }
 
-  /** Creates a view for {@link #get} and {@link #forEach}, which later changes do not affect. */
+  /** Creates a view for {@link #get} and {@link #iterator}, which later changes do not affect. */
   PackedSessions(PackedSessions other) {
     records = other.records.copy();
     byNumber.addAll(other.byNumber);
@@ -70,7 +71,9 @@ final class PackedSessions {
 
   void put(Session session) {
     char offset = (char) session.appliedAtMillis();
-    CohortKey key = new CohortKey(session.namespaceUid(), session.appliedAtMillis() - offset);
+    CohortKey key =
+        new CohortKey(
+            session.namespaceUid(), session.appliedAtMillis() - offset, session.isRequest());
     Cohort cohort = byKey.computeIfAbsent(key, this::newCohort);
     ByteBuffer header = ByteBuffer.allocate(MAX_HEADER_BYTES);
     Varints.put(header, 2L * cohort.number + (session.sequence() == 1 ? 0 : 1));
@@ -87,7 +90,7 @@ final class PackedSessions {
       return;
     }
     cohort.sessions++;
-    bytes.add(key.namespaceUid, RecordPages.bytesOf(value.size()));
+    charge(key, RecordPages.bytesOf(value.size()));
     if (replaced != null) {
       release(replaced);
     }
@@ -101,7 +104,7 @@ final class PackedSessions {
     } else {
       byNumber.set(cohort.number, cohort);
     }
-    bytes.add(key.namespaceUid, COHORT_BYTES);
+    charge(key, COHORT_BYTES);
     return cohort;
   }
 
@@ -113,7 +116,12 @@ final class PackedSessions {
       usedNumbers.clear(cohort.number);
       freed += COHORT_BYTES;
     }
-    bytes.add(cohort.key.namespaceUid, -freed);
+    charge(cohort.key, -freed);
+  }
+
+  private void charge(CohortKey key, int added) {
+    bytes.add(key.namespaceUid, added);
+    requestBytes += key.ofRequests ? added : 0;
   }
 
   private Session decode(ByteString id, ByteBuffer in) {
@@ -150,8 +158,13 @@ final class PackedSessions {
         });
   }
 
-  /** Visits all sessions in id order. */
-  void forEach(Consumer<Session> visitor) {
-    records.forEach((id, value) -> visitor.accept(decode(id, value)));
+  /** The part of {@link #bytes} that belongs to request ids. */
+  long requestBytes() {
+    return requestBytes;
+  }
+
+  /** All sessions, in id order. */
+  Iterator<Session> iterator() {
+    return records.iterator(this::decode);
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -7,8 +8,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -128,13 +130,19 @@ final class RecordPages {
     return next;
   }
 
-  /** Visits all records in id order. */
-  void forEach(BiConsumer<ByteString, ByteBuffer> visitor) {
-    for (byte[] page : pages) {
-      for (int start = 0; start < page.length; start = end(page, start)) {
-        visitor.accept(ByteString.copyFrom(page, start, ID_BYTES), value(page, start));
-      }
-    }
+  /** Decodes all records, in id order. */
+  <T> Iterator<T> iterator(BiFunction<ByteString, ByteBuffer, T> decoder) {
+    return Iterators.concat(
+        Iterators.transform(
+            pages.iterator(),
+            page -> {
+              List<T> records = new ArrayList<>();
+              for (int start = 0; start < page.length; start = end(page, start)) {
+                records.add(
+                    decoder.apply(ByteString.copyFrom(page, start, ID_BYTES), value(page, start)));
+              }
+              return records.iterator();
+            }));
   }
 
   /** The last page that does not start after the key, or else the first. */

@@ -1,7 +1,10 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import com.google.common.collect.Iterables;
 import java.util.List;
+import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.shardserver.history.HistoryException;
 
 /**
  * Chooses the stored runs that a flush merges with its new ids. Every lookup probes every run, so
@@ -17,6 +20,27 @@ record RunMerge(int first, int level, long maxCount) {
   static final long MAX_IDS = 12_000_000;
 
   private static final int FAN_IN = 8;
+
+  /**
+   * Plans the merge for a flush, and has it written.
+   *
+   * @param stored oldest first
+   * @param write called again with a smaller merge if a stored run is unreadable
+   */
+  static void run(List<EventIdRunReference> stored, long newIds, Consumer<RunMerge> write) {
+    int mergeable = 0;
+    while (true) {
+      RunMerge merge = of(stored.subList(mergeable, stored.size()), newIds);
+      try {
+        write.accept(new RunMerge(mergeable + merge.first, merge.level, merge.maxCount));
+        return;
+      } catch (HistoryException e) {
+        // An unreadable run stays as it is. Only newer ones can be merged, to preserve their order.
+        long file = e.unreadableFile().orElseThrow(() -> e);
+        mergeable = 1 + Iterables.indexOf(stored, run -> run.getFile() == file);
+      }
+    }
+  }
 
   /**
    * Plans the merge for a flush.

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 import com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.RequestAmendment;
 
 /**
  * The state of a producer session or a request id after its last batch.
@@ -17,7 +19,25 @@ public record Session(
     long fingerprint,
     ByteString results) {
 
-  Session withResults(ByteString packed) {
+  boolean isRequest() {
+    return fingerprint != 0;
+  }
+
+  /** Returns null if the amendment drops it. */
+  @Nullable Session amended(RequestAmendment amendment) {
+    if (appliedAtMillis < amendment.getDroppedBeforeMillis()) {
+      return null;
+    }
+    long latest =
+        appliedAtMillis < amendment.getExpiredBeforeMillis()
+            ? amendment.getLatestExpiredMillis()
+            : amendment.getLatestMillis();
+    return appliedAtMillis <= latest
+        ? this
+        : new Session(id, namespaceUid, sequence, latest, fingerprint, results);
+  }
+
+  public Session withResults(ByteString packed) {
     return new Session(id, namespaceUid, sequence, appliedAtMillis, fingerprint, packed);
   }
 }

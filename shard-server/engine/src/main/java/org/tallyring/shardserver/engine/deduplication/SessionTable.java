@@ -1,11 +1,22 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.RequestAmendment;
+import org.tallyring.proto.internal.v1.RequestRunReference;
+import org.tallyring.proto.internal.v1.SnapshotRequestRuns;
 import org.tallyring.proto.v1.RowResults;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.layer.DeferredReads;
+import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
  * Tracks the last sequence of each producer session, to deduplicate retried batches.
@@ -20,6 +31,9 @@ import org.tallyring.proto.v1.RowResults;
  * <p>Neither phase needs a flag, because both follow from the times of the last two sweeps. Deleted
  * sessions are removed incrementally by later batches: each request id is a session too, so an hour
  * can accumulate millions.
+ *
+ * <p>For the same reason, a flush moves the request ids from the <em>head</em> to {@link
+ * RequestRuns}. The head hides the runs, and where an id is stored never changes a result.
  */
 public final class SessionTable {
 
@@ -37,7 +51,16 @@ public final class SessionTable {
 
   private static final int PURGED = Integer.MAX_VALUE;
 
-  private final PackedSessions sessions;
+  private PackedSessions sessions = new PackedSessions();
+  private LongConsumer onResize = uid -> {};
+  private final RequestRuns runs = new RequestRuns(uid -> onResize.accept(uid));
+
+  /**
+   * By uid, when a namespace lost its request ids. While there are runs, the ids are only hidden,
+   * because removing one could reveal an older use of it.
+   */
+  private final Map<Long, Long> removedAtMillis = new HashMap<>();
+
   private long sweptAtMillis;
 
   /** Sessions whose last batch was before this are deleted. */
@@ -46,19 +69,49 @@ public final class SessionTable {
   /** No earlier page has a deleted session. */
   private int nextPageToPurge = PURGED;
 
-  public SessionTable() {
-    sessions = new PackedSessions();
-  }
-
-  private SessionTable(SessionTable other) {
-    sessions = new PackedSessions(other.sessions);
-    sweptAtMillis = other.sweptAtMillis;
-    deletedBeforeMillis = other.deletedBeforeMillis;
-  }
-
   /** Returns a copy-on-write view that another thread can read. */
-  public SessionTable frozen() {
-    return new SessionTable(this);
+  public FrozenSessions frozen() {
+    return new FrozenSessions(runs, sessions, deletedBeforeMillis, removedAtMillis);
+  }
+
+  public RequestRuns runs() {
+    return runs;
+  }
+
+  /** The heap that {@link #freeze} would move into a run. */
+  public long freezableBytes() {
+    return sessions.requestBytes();
+  }
+
+  /** Turns the request ids of the head into a run. Producer sessions are in use, and stay. */
+  public void freeze() {
+    PackedSessions head = new PackedSessions();
+    head.bytes.onChange = onResize;
+    long count = 0;
+    long newestMillis = Long.MIN_VALUE;
+    for (Iterator<Session> all = sessions.iterator(); all.hasNext(); ) {
+      Session session = all.next();
+      if (session.isRequest()) {
+        count++;
+        newestMillis = Math.max(newestMillis, session.appliedAtMillis());
+      } else if (!isDeleted(session)) {
+        head.put(session);
+      }
+    }
+    runs.append(new RequestRun(new RequestRun.Frozen(sessions, count, newestMillis), List.of()));
+    sessions = head;
+    nextPageToPurge = PURGED;
+  }
+
+  /**
+   * Prepares the next lookups of some ids, so that they read no file.
+   *
+   * @return false if another thread must run the reads first
+   */
+  public boolean prefetch(List<ByteString> ids, DeferredReads reads) {
+    List<ByteString> absent = new ArrayList<>(ids);
+    absent.removeIf(id -> id.size() != BatchValidator.SESSION_ID_BYTES || sessions.get(id) != null);
+    return runs.prefetch(absent, reads);
   }
 
   /** The last sequence applied, or {@link #UNKNOWN}. */
@@ -90,8 +143,11 @@ public final class SessionTable {
       long journalTimeMillis,
       long namespaceUid,
       long fingerprint) {
-    Session last = find(sessionId);
-    boolean follows = last != null && sequence == last.sequence() + 1;
+    // Only the second batch of a request continues what a run may have, so a replay reads few.
+    boolean second = fingerprint != 0 && !RequestIdentity.startsRequest(sequence);
+    Session last = second ? find(sessionId) : unlessDeleted(sessions.get(sessionId));
+    // A repair may have discarded the first.
+    boolean follows = last == null ? second : sequence == last.sequence() + 1;
     boolean unknown = last == null || isExpired(last);
     boolean begins =
         fingerprint == 0
@@ -123,7 +179,7 @@ public final class SessionTable {
    * @throws IllegalArgumentException if the session is unknown
    */
   public void retain(ByteString sessionId, long sequence, ByteString results) {
-    Session session = find(sessionId);
+    Session session = sessions.get(sessionId);
     if (session == null) {
       throw new IllegalArgumentException("results belong to an unknown session");
     }
@@ -151,6 +207,8 @@ public final class SessionTable {
       deletedBeforeMillis = sweptAtMillis - IDLE_MILLIS;
       sweptAtMillis = journalTimeMillis;
       nextPageToPurge = sessions.mayHaveOlder(deletedBeforeMillis) ? 0 : PURGED;
+      runs.dropBefore(deletedBeforeMillis);
+      removedAtMillis.values().removeIf(millis -> millis < deletedBeforeMillis);
     }
     purge(PURGED_PAGES);
   }
@@ -159,20 +217,23 @@ public final class SessionTable {
   public void rewind(long timeMillis) {
     purge();
     long swept = Math.min(sweptAtMillis, timeMillis);
-    frozen()
-        .forEach(session -> {
-          long latest = isExpired(session) ? swept - IDLE_MILLIS - 1 : timeMillis;
-          if (session.appliedAtMillis() > latest) {
-            sessions.put(
-                new Session(
-                    session.id(),
-                    session.namespaceUid(),
-                    session.sequence(),
-                    latest,
-                    session.fingerprint(),
-                    session.results()));
+    RequestAmendment amendment =
+        RequestAmendment.newBuilder()
+            .setDroppedBeforeMillis(deletedBeforeMillis)
+            .setExpiredBeforeMillis(sweptAtMillis - IDLE_MILLIS)
+            .setLatestExpiredMillis(swept - IDLE_MILLIS - 1)
+            .setLatestMillis(timeMillis)
+            .build();
+    new PackedSessions(sessions)
+        .iterator()
+        .forEachRemaining(session -> {
+          Session moved = session.amended(amendment);
+          if (moved != null && !moved.equals(session)) {
+            sessions.put(moved);
           }
         });
+    runs.amend(amendment);
+    removedAtMillis.replaceAll((uid, millis) -> Math.min(millis, timeMillis));
     sweptAtMillis = swept;
     deletedBeforeMillis = Long.MIN_VALUE;
   }
@@ -180,7 +241,8 @@ public final class SessionTable {
   /** Whether a sweep at this time may expire or free a session. */
   public boolean needsSweep(long nowMillis) {
     return nowMillis - sweptAtMillis >= SWEEP_INTERVAL_MILLIS
-        && sessions.mayHaveOlder(nowMillis - IDLE_MILLIS);
+        && (sessions.mayHaveOlder(nowMillis - IDLE_MILLIS)
+            || runs.hasOlder(nowMillis - IDLE_MILLIS));
   }
 
   /** Frees the heap of all deleted sessions. No other effect is visible. */
@@ -190,49 +252,56 @@ public final class SessionTable {
 
   private void purge(int pages) {
     if (nextPageToPurge != PURGED) {
-      int next = sessions.removeIf(nextPageToPurge, pages, this::isDeleted);
+      int next =
+          sessions.removeIf(
+              nextPageToPurge, pages, each -> each.appliedAtMillis() < deletedBeforeMillis);
       nextPageToPurge = next == sessions.pageCount() ? PURGED : next;
     }
   }
 
   /** Removes a namespace's request ids. Producer sessions stay, since they can serve others too. */
-  public void removeRequests(long namespaceUid) {
-    if (bytes(namespaceUid) > 0) {
-      purge();
-      sessions.removeIf(
-          0,
-          sessions.pageCount(),
-          each -> each.namespaceUid() == namespaceUid && each.fingerprint() != 0);
+  public void removeRequests(long namespaceUid, long journalTimeMillis) {
+    if (!runs.isEmpty()) {
+      removedAtMillis.put(namespaceUid, journalTimeMillis);
+    } else if (bytes(namespaceUid) > 0) {
+      removeRequests(each -> each.namespaceUid() == namespaceUid);
     }
+  }
+
+  /** Removes the request ids from before a time, without reading them. */
+  public void discardRequests(long untilMillis) {
+    removeRequests(each -> each.appliedAtMillis() < untilMillis);
+    runs.amend(
+        RequestAmendment.newBuilder()
+            .setDroppedBeforeMillis(untilMillis)
+            .setLatestMillis(Long.MAX_VALUE)
+            .build());
+  }
+
+  private void removeRequests(Predicate<Session> condition) {
+    purge();
+    sessions.removeIf(0, sessions.pageCount(), each -> each.isRequest() && condition.test(each));
   }
 
   /** The estimated heap usage, including deleted sessions that have not been purged yet. */
   public long bytes() {
-    return sessions.bytes.total();
+    return sessions.bytes.total() + runs.bytes(NamespaceBytes::total);
   }
 
   /** Sets the listener for the uids whose {@link #bytes(long)} change. */
   public void onResize(LongConsumer listener) {
+    onResize = listener;
     sessions.bytes.onChange = listener;
   }
 
   /** The part of {@link #bytes()} whose sessions last wrote to a namespace. */
   public long bytes(long namespaceUid) {
-    return sessions.bytes.of(namespaceUid);
+    return sessions.bytes.of(namespaceUid) + runs.bytes(frozen -> frozen.of(namespaceUid));
   }
 
   /** The journal time of the last sweep. */
   public long sweptAtMillis() {
     return sweptAtMillis;
-  }
-
-  /** Visits all sessions that are not deleted, in id order. */
-  public void forEach(Consumer<Session> visitor) {
-    sessions.forEach(session -> {
-      if (!isDeleted(session)) {
-        visitor.accept(session);
-      }
-    });
   }
 
   /** Restores a session from a snapshot. */
@@ -245,14 +314,29 @@ public final class SessionTable {
     sweptAtMillis = restored;
   }
 
+  /** Restores one of a snapshot's {@link FrozenSessions#references}. */
+  public void restore(HistoryFiles files, SnapshotRequestRuns piece) {
+    deletedBeforeMillis = piece.getDeletedBeforeMillis();
+    removedAtMillis.putAll(piece.getRemovedAtMillisMap());
+    if (piece.hasRun()) {
+      RequestRunReference run = piece.getRun();
+      runs.append(new RequestRun(new StoredRequests(files, run), run.getAmendmentsList()));
+    }
+  }
+
   /** A session, even if it has expired; null if it is unknown or deleted. */
-  public @Nullable Session find(ByteString sessionId) {
+  private @Nullable Session find(ByteString sessionId) {
     Session session = sessions.get(sessionId);
+    return unlessDeleted(session == null ? runs.find(sessionId) : session);
+  }
+
+  private @Nullable Session unlessDeleted(@Nullable Session session) {
     return session == null || isDeleted(session) ? null : session;
   }
 
   private boolean isDeleted(Session session) {
-    return session.appliedAtMillis() < deletedBeforeMillis;
+    return session.appliedAtMillis() < deletedBeforeMillis
+        || (session.isRequest() && removedAtMillis.containsKey(session.namespaceUid()));
   }
 
   private boolean isExpired(Session session) {

@@ -1,13 +1,10 @@
 package org.tallyring.shardserver.engine.deduplication;
 
-import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
-import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.shardserver.history.Blob;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
@@ -15,10 +12,8 @@ import org.tallyring.shardserver.history.HistoryFiles;
 /**
  * A run of event ids in a history file. Part of the storage format.
  *
- * <p>The file has the entries, 32 bytes each and sorted by hash; then a {@link RunFilter}; then the
- * first hash of each 4 KiB block of entries. The filter and the index are mapped on first use.
- * While there is no memory for that, each lookup reads the parts that it needs from the file. The
- * ids are stored whole, so a lookup is exact.
+ * <p>The file has the entries, 32 bytes each and sorted by hash; then a {@link RunIndex} with the
+ * first hash of each 4 KiB block of entries. The ids are stored whole, so a lookup is exact.
  */
 final class StoredRun implements EventIdRun {
 
@@ -26,19 +21,10 @@ final class StoredRun implements EventIdRun {
   private static final int BLOCK_ENTRIES = 128;
   private static final int BUFFER_ENTRIES = 16 * BLOCK_ENTRIES;
 
-  /** The cost of a small read, between a page of the cache and a block from a bookie. */
-  private static final int BYTES_PER_SMALL_READ = 16 << 10;
-
-  /** A mapping attempt reads the whole filter, so it must be rare compared with other reads. */
-  private static final int READS_BETWEEN_ATTEMPTS = 64;
-
   private final HistoryFiles files;
   private final EventIdRunReference reference;
   private final long generation;
-  private volatile Supplier<@Nullable ByteBuffer> filterAndIndex = () -> null;
-
-  /** Not synchronized: a lost update only moves the next attempt. */
-  private int readsUntilNextAttempt;
+  final RunIndex index;
 
   StoredRun(HistoryFiles files, EventIdRunReference reference, long generation) {
     if (reference.getCount() <= 0 || reference.getFilterBlocks() <= 0) {
@@ -47,6 +33,7 @@ final class StoredRun implements EventIdRun {
     this.files = files.resolve(reference.getFile());
     this.reference = reference;
     this.generation = generation;
+    index = new RunIndex(this.files, reference, count() * ENTRY_BYTES, blocks() * Long.BYTES);
   }
 
   /**
@@ -92,7 +79,7 @@ final class StoredRun implements EventIdRun {
   }
 
   long fileBytes() {
-    return count() * ENTRY_BYTES + filterBytes() + (long) blocks() * Long.BYTES;
+    return count() * ENTRY_BYTES + index.region().getLength();
   }
 
   /** The blobs among the files of some runs. */
@@ -121,33 +108,15 @@ final class StoredRun implements EventIdRun {
     return reference.getNewestTick();
   }
 
-  /** Probes the filter for many hashes in one tight loop. */
-  void probe(long[] hashes, int count, boolean[] candidates) {
-    ByteBuffer filter = mapped();
-    if (filter == null && count > filterBytes() / BYTES_PER_SMALL_READ) {
-      filter = readUnmapped(0, filterBytes());
-    }
-    for (int i = 0; i < count; i++) {
-      candidates[i] = mayContain(filter, hashes[i]);
-    }
-  }
-
-  private boolean mayContain(@Nullable ByteBuffer mapped, long hash) {
-    int offset = RunFilter.blockOf(hash, reference.getFilterBlocks()) * RunFilter.BLOCK_BYTES;
-    return mapped == null
-        ? RunFilter.mayContain(readUnmapped(offset, RunFilter.BLOCK_BYTES), 0, hash)
-        : RunFilter.mayContain(mapped, offset, hash);
-  }
-
   @Override
   public @Nullable KnownId find(long hash, EventId id, int slot) {
-    ByteBuffer mapped = mapped();
-    if (!mayContain(mapped, hash)) {
+    ByteBuffer mapped = index.mapped();
+    if (!index.mayContain(mapped, hash)) {
       return null;
     }
     long identity = EventIdSegment.identity(id, slot);
     for (int block = lastBlockBefore(mapped, hash);
-        block < blocks() && Long.compareUnsigned(firstHash(mapped, block), hash) <= 0;
+        block < blocks() && Long.compareUnsigned(index.word(mapped, block), hash) <= 0;
         block++) {
       ByteBuffer entries = read(block * BLOCK_ENTRIES, BLOCK_ENTRIES);
       for (int at = 0; at < entries.limit(); at += ENTRY_BYTES) {
@@ -188,7 +157,7 @@ final class StoredRun implements EventIdRun {
     int high = blocks() - 1;
     while (low < high) {
       int middle = (low + high + 1) >>> 1;
-      if (Long.compareUnsigned(firstHash(mapped, middle), hash) < 0) {
+      if (Long.compareUnsigned(index.word(mapped, middle), hash) < 0) {
         low = middle;
       } else {
         high = middle - 1;
@@ -197,17 +166,8 @@ final class StoredRun implements EventIdRun {
     return low;
   }
 
-  private long firstHash(@Nullable ByteBuffer mapped, int block) {
-    int offset = filterBytes() + block * Long.BYTES;
-    return mapped == null ? readUnmapped(offset, Long.BYTES).getLong() : mapped.getLong(offset);
-  }
-
   private int blocks() {
     return (reference.getCount() + BLOCK_ENTRIES - 1) / BLOCK_ENTRIES;
-  }
-
-  private int filterBytes() {
-    return reference.getFilterBlocks() * RunFilter.BLOCK_BYTES;
   }
 
   private ByteBuffer read(int first, int maxEntries) {
@@ -215,56 +175,18 @@ final class StoredRun implements EventIdRun {
     return ByteBuffer.wrap(files.read(reference.getFile(), (long) first * ENTRY_BYTES, length));
   }
 
-  private ByteBuffer readUnmapped(int offset, int length) {
-    readsUntilNextAttempt -= 1 + length / BYTES_PER_SMALL_READ;
-    return ByteBuffer.wrap(files.read(reference.getFile(), count() * ENTRY_BYTES + offset, length));
-  }
-
   HistoryFiles files() {
     return files;
   }
 
-  /** The location of the filter and the index. */
-  FileRegion filterRegion() {
-    long offset = count() * ENTRY_BYTES;
-    return FileRegion.newBuilder()
-        .setFile(reference.getFile())
-        .setOffset(offset)
-        .setLength((int) (fileBytes() - offset))
-        .build();
-  }
-
-  /** Maps the missing filters of some runs concurrently. */
-  static void loadFilters(List<EventIdRun> runs) {
-    List<StoredRun> missing = new ArrayList<>();
+  /** The indexes of those of some runs that are in files. */
+  static List<RunIndex> indexesOf(List<EventIdRun> runs) {
+    List<RunIndex> indexes = new ArrayList<>();
     for (EventIdRun run : runs) {
-      if (run instanceof StoredRun stored
-          && stored.filterAndIndex.get() == null
-          && stored.readsUntilNextAttempt <= 0) {
-        missing.add(stored);
+      if (run instanceof StoredRun stored) {
+        indexes.add(stored.index);
       }
     }
-    if (!missing.isEmpty()) {
-      missing.get(0).files.readEach(missing, StoredRun::mapped);
-    }
-  }
-
-  /** The filter and the index; null while there is no memory for them. */
-  @Nullable ByteBuffer mapped() {
-    ByteBuffer held = filterAndIndex.get();
-    if (held != null || readsUntilNextAttempt > 0) {
-      return held;
-    }
-    // Two threads may both map it; one mapping is then collected.
-    FileRegion region = filterRegion();
-    ByteBuffer mapped = files.map(region.getFile(), region.getOffset(), region.getLength());
-    readsUntilNextAttempt = READS_BETWEEN_ATTEMPTS * (1 + filterBytes() / BYTES_PER_SMALL_READ);
-    if (!mapped.hasRemaining()) {
-      return null;
-    }
-    // The memory budget excludes filters, so the garbage collector must be able to drop one on the
-    // heap.
-    filterAndIndex = mapped.isDirect() ? () -> mapped : new SoftReference<>(mapped)::get;
-    return mapped;
+    return indexes;
   }
 }

@@ -87,6 +87,7 @@ public final class EngineState {
             files.add(location.file());
           }
         };
+    sessions.runs().references().forEach(run -> files.add(run.getRun().getFile()));
     for (NamespaceCounts namespace : loaded()) {
       files.addAll(namespace.files().ledgers());
       namespace.files().blobs().forEach(addFileOf);

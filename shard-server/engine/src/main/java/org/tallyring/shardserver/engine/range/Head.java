@@ -13,13 +13,15 @@ import org.tallyring.shardserver.engine.state.EvictionCost;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The part of a range's state that a flush moves to history files: event ids, counts by label, and
- * the counts, values or sketches of closed buckets. Keys, open buckets and all-time counts stay on
- * the heap, until their namespace is evicted. Its record then belongs to the head too.
+ * The part of a range's state that a flush moves to history files: request ids, event ids, counts
+ * by label, and the counts, values or sketches of closed buckets. Keys, open buckets and all-time
+ * counts stay on the heap, until their namespace is evicted. Its record then belongs to the head
+ * too.
  */
 public final class Head {
 
@@ -35,6 +37,9 @@ public final class Head {
    * replay is slow.
    */
   private static final long BYTES_PER_PAGING = 64 << 10;
+
+  /** The divisor for the part of the head that request ids must take to be flushed. */
+  private static final int MIN_REQUEST_SHARE = 16;
 
   private final EngineState state;
 
@@ -53,11 +58,16 @@ public final class Head {
     if (!state.history.isEnabled()) {
       return 0;
     }
-    long bytes = frozenEarlyBytes + state.namespaces.sizes().total().headBytes();
+    long bytes =
+        frozenEarlyBytes + freezableRequestBytes() + state.namespaces.sizes().total().headBytes();
     for (NamespaceRestores.Restore restore : state.restores.all()) {
       bytes += bytes(restore.counts());
     }
     return bytes;
+  }
+
+  private long freezableRequestBytes() {
+    return state.history.has(Feature.STORED_REQUESTS) ? state.sessions.freezableBytes() : 0;
   }
 
   /** The heap that {@link #freeze} would move into runs and layers. */
@@ -162,6 +172,10 @@ public final class Head {
   public void freeze() {
     if (!state.history.isEnabled()) {
       return;
+    }
+    // A file has a fixed cost, so a few request ids do not follow the rest of a large head.
+    if (freezableRequestBytes() > bytes() / MIN_REQUEST_SHARE) {
+      state.sessions.freeze();
     }
     state.namespaces.forFreezing().forEach(this::freeze);
     state.restores.all().forEach(restore -> freeze(restore.counts()));

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
+import org.tallyring.shardserver.engine.deduplication.FrozenSessions;
 import org.tallyring.shardserver.engine.layer.BlobFlush;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.engine.range.DirectoryEntry;
@@ -33,6 +34,7 @@ public final class RangeCheckpoint {
   private static final int MAX_UNSHARED_NAMESPACES = 4;
 
   private final EngineState state;
+  private final FrozenSessions sessions;
   private final List<NamespaceFlush> namespaces = new ArrayList<>();
   private final List<LayerFlush> layers = new ArrayList<>();
   private final List<Supplier<DirectoryEntry>> entries = new ArrayList<>();
@@ -59,6 +61,7 @@ public final class RangeCheckpoint {
   public RangeCheckpoint(
       EngineState state, int maxChunkBytes, @Nullable Supplier<HistoryFileWriter> newFile) {
     this.state = state;
+    sessions = state.sessions.frozen();
     if (newFile == null) {
       blobs = null;
       locations = Blob::location;
@@ -71,6 +74,8 @@ public final class RangeCheckpoint {
       blobs = flush;
       locations = flush::locationOf;
       parts.later(pieces -> flush(flush, shares ? flush::newFile : newFile));
+      parts.later(pieces -> sessions.flush(state.history.files(), newFile));
+      onInstall.add(sessions::install);
     }
     cut = SnapshotWriter.cut(state, maxChunkBytes, parts, this, held -> true);
   }
@@ -80,6 +85,7 @@ public final class RangeCheckpoint {
    */
   public RangeCheckpoint(EngineState state, HeldNamespace held, int maxChunkBytes) {
     this.state = state;
+    sessions = state.sessions.frozen();
     blobs = null;
     locations = blob -> null;
     cut = SnapshotWriter.cutWithHead(state, held, maxChunkBytes, parts, this);
@@ -137,6 +143,10 @@ public final class RangeCheckpoint {
     namespaces.forEach(each -> each.install(state.namespaces));
     onInstall.forEach(Runnable::run);
     state.namespaces.sizes().measureEntries();
+  }
+
+  FrozenSessions sessions() {
+    return sessions;
   }
 
   /** Adds a namespace whose pieces follow. */

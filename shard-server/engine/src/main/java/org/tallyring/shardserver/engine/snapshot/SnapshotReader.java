@@ -122,6 +122,7 @@ public final class SnapshotReader {
     switch (piece.getContentCase()) {
       case HEAD -> readHead(piece.getHead());
       case SESSIONS -> SessionPieces.read(state, piece.getSessions());
+      case REQUEST_RUNS -> state.sessions.restore(state.history.files(), piece.getRequestRuns());
       case RESULTS ->
           state.sessions.retain(
               piece.getResults().getSessionId(),

@@ -106,7 +106,15 @@ public final class SnapshotWriter {
       Predicate<HeldNamespace> included) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state, state.history.format(), state.deletedNamespaceUids);
-    writer.parts.later(new SessionPieces(state, writer.maxContentBytes)::write);
+    var sessions =
+        new SessionPieces(
+            state,
+            checkpoint == null ? state.sessions.frozen() : checkpoint.sessions(),
+            writer.maxContentBytes);
+    parts.later(
+        checkpoint == null
+            ? sessions::writeContents
+            : pieces -> sessions.writeReferences(parts.files, pieces));
     for (BatchRejected rejection : state.rejections.all()) {
       writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
     }

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine.snapshot;
 
 import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -150,16 +152,22 @@ public final class StateComparison {
           stored.deletedNamespaceUids.size(),
           replayed.deletedNamespaceUids.size());
     }
-    stored.sessions.forEach(session -> {
-      Session other = replayed.sessions.find(session.id());
-      long sequence = other == null ? 0 : other.sequence();
-      compare("session", "", "", session.id(), null, 0, session.sequence(), sequence);
-    });
-    replayed.sessions.forEach(session -> {
-      if (stored.sessions.find(session.id()) == null) {
-        compare("session", "", "", session.id(), null, 0, 0, session.sequence());
-      }
-    });
+    compareSessions();
+  }
+
+  private void compareSessions() {
+    PeekingIterator<Session> ours = Iterators.peekingIterator(stored.sessions.frozen().all());
+    PeekingIterator<Session> theirs = Iterators.peekingIterator(replayed.sessions.frozen().all());
+    while (ours.hasNext() || theirs.hasNext()) {
+      int order =
+          ours.hasNext() && theirs.hasNext()
+              ? ByteString.unsignedLexicographicalComparator()
+                  .compare(ours.peek().id(), theirs.peek().id())
+              : ours.hasNext() ? -1 : 1;
+      ByteString id = (order <= 0 ? ours : theirs).peek().id();
+      long sequence = order <= 0 ? ours.next().sequence() : 0;
+      compare("session", "", "", id, null, 0, sequence, order >= 0 ? theirs.next().sequence() : 0);
+    }
   }
 
   private void compareNamespaces() {

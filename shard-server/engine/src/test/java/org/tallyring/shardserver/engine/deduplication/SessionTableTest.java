@@ -79,10 +79,10 @@ class SessionTableTest {
   void theNextSweepDeletesExpiredSessions() {
     begin();
     sessions.sweep(START + IDLE + 1);
-    assertThat(held(sessions)).hasSize(1);
+    assertThat(held(sessions.frozen())).hasSize(1);
     sessions.sweep(START + IDLE + 1 + MINUTE);
 
-    assertThat(held(sessions)).isEmpty();
+    assertThat(held(sessions.frozen())).isEmpty();
     assertThatIllegalStateException()
         .isThrownBy(() -> sessions.advance(session(1), 2, START + IDLE + 1 + MINUTE, 0, 0));
   }
@@ -98,9 +98,9 @@ class SessionTableTest {
     assertThat(sessions.lastSequence(session(1))).isEqualTo(9);
   }
 
-  private static Map<ByteString, Long> held(SessionTable table) {
+  private static Map<ByteString, Long> held(FrozenSessions table) {
     Map<ByteString, Long> held = new LinkedHashMap<>();
-    table.forEach(session -> held.put(session.id(), session.sequence()));
+    table.all().forEachRemaining(session -> held.put(session.id(), session.sequence()));
     return held;
   }
 
@@ -110,7 +110,7 @@ class SessionTableTest {
     Random random = new Random(seed);
     SessionTable table = new SessionTable();
     Map<ByteString, long[]> model = new HashMap<>();
-    List<SessionTable> views = new ArrayList<>();
+    List<FrozenSessions> views = new ArrayList<>();
     List<Map<ByteString, Long>> expected = new ArrayList<>();
     long sweptAt = 0;
     long now = START;
@@ -134,7 +134,7 @@ class SessionTableTest {
         expected.add(sequences(model));
       }
     }
-    views.add(table);
+    views.add(table.frozen());
     expected.add(sequences(model));
     for (int i = 0; i < views.size(); i++) {
       assertThat(held(views.get(i))).isEqualTo(expected.get(i));
@@ -163,7 +163,7 @@ class SessionTableTest {
       table.retain(id, results.size(), results.get(results.size() - 1).toByteString());
       model.put(id, new Sent(request, now, results));
     }
-    table.removeRequests(3);
+    table.removeRequests(3, now);
     model
         .values()
         .removeIf(each -> each.request.namespaceUid() == 3 && each.request.fingerprint() != 0);
@@ -171,17 +171,20 @@ class SessionTableTest {
     table.sweep(now + MINUTE);
     model.values().removeIf(each -> each.atMillis < cutoff);
 
-    assertThat(List.copyOf(held(table).keySet())).isEqualTo(List.copyOf(model.keySet()));
-    table.forEach(session -> {
-      Sent sent = Objects.requireNonNull(model.get(session.id()));
-      assertThat(session.appliedAtMillis()).isEqualTo(sent.atMillis);
-      assertThat(new RequestIdentity(session.namespaceUid(), session.fingerprint()))
-          .isEqualTo(sent.request);
-      for (int i = 0; i < sent.results.size(); i++) {
-        assertThat(table.results(session.id(), i + 1))
-            .isEqualTo(i < sent.results.size() - 8 ? null : sent.results.get(i));
-      }
-    });
+    assertThat(List.copyOf(held(table.frozen()).keySet())).isEqualTo(List.copyOf(model.keySet()));
+    table
+        .frozen()
+        .all()
+        .forEachRemaining(session -> {
+          Sent sent = Objects.requireNonNull(model.get(session.id()));
+          assertThat(session.appliedAtMillis()).isEqualTo(sent.atMillis);
+          assertThat(new RequestIdentity(session.namespaceUid(), session.fingerprint()))
+              .isEqualTo(sent.request);
+          for (int i = 0; i < sent.results.size(); i++) {
+            assertThat(table.results(session.id(), i + 1))
+                .isEqualTo(i < sent.results.size() - 8 ? null : sent.results.get(i));
+          }
+        });
     table.sweep(now + 2 * IDLE);
     table.sweep(now + 3 * IDLE);
     table.purge();

@@ -57,7 +57,7 @@ final class StoredRunTest {
     for (int i = 0; i < 2 * IDS; i++) {
       EventId id = new EventId(i, 0, 8);
       long hash = EventIdSegment.hash(id, 0);
-      run.probe(new long[] {hash}, 1, candidate);
+      run.index.probe(new long[] {hash}, 1, candidate);
       assertThat(candidate[0] ? run.find(hash, id, 0) : null)
           .isEqualTo(i < IDS ? new KnownId(i + 1, 0) : null);
     }
