@@ -37,8 +37,8 @@ import org.tallyring.topology.window.RankingKey;
  * requests, and the first increment after an idle period is seen at once.
  *
  * A collection makes every busy range rank its keys. So an aggregator without queries polls only
- * every UNREAD_PERIOD, which keeps its health and floors current. The next query waits for a
- * collection, and is as fresh as any other.
+ * every UNREAD_PERIOD, and only to learn that the ranges are readable, which its health reports.
+ * The next query waits for a collection, and is as fresh as any other.
  */
 
 /**
@@ -148,7 +148,6 @@ public final class Collector implements AutoCloseable {
     if (collected.demand().isAbsent()
         && loop.nanoTime() - roundAtNanos < UNREAD_PERIOD.toNanos()
         && collected.coverage().isComplete()) {
-      pollers.values().forEach(ShardPoller::skipRound);
       collect(shardId -> !isBehind(shardId));
     } else {
       roundAtNanos = loop.nanoTime();
@@ -233,27 +232,18 @@ public final class Collector implements AutoCloseable {
     private final String shardId;
     private final AtomicBoolean inFlight = new AtomicBoolean();
 
-    /** Incomplete from a skipped round until the end of the next call. */
+    /** Incomplete from an unread poll until the end of the next collection. */
     private volatile CompletableFuture<Void> caughtUp = CompletableFuture.completedFuture(null);
 
     // Accessed only by the call in flight; `inFlight` orders successive calls.
     private Duration timeout = MAX_TIMEOUT;
     private Duration longPollWait = Duration.ZERO;
+    private boolean unread;
     private @Nullable Long failingSinceNanos;
     private boolean warned;
 
     ShardPoller(String shardId) {
       this.shardId = shardId;
-    }
-
-    /** Neither a retry nor a long poll is skipped, because the publications could expire. */
-    void skipRound() {
-      if (!inFlight.get()
-          && caughtUp.isDone()
-          && longPollWait.isZero()
-          && failingSinceNanos == null) {
-        caughtUp = new CompletableFuture<>();
-      }
     }
 
     void collect(String address, List<RankingFloor> floors, Set<RankingKey> selected) {
@@ -264,6 +254,12 @@ public final class Collector implements AutoCloseable {
     }
 
     private void call(String address, List<RankingFloor> floors, Set<RankingKey> selected) {
+      // No query should have to wait for a shard that fails.
+      unread = collected.demand().isAbsent() && failingSinceNanos == null;
+      if (unread) {
+        longPollWait = Duration.ZERO;
+        caughtUp = caughtUp.isDone() ? new CompletableFuture<>() : caughtUp;
+      }
       List<RangeVersion> known = collected.known(shardId);
       long sentAt = loop.nanoTime();
       CollectorMetrics.Sample sample = metrics.begin();
@@ -276,6 +272,7 @@ public final class Collector implements AutoCloseable {
                   .addAllKnown(known)
                   .addAllFloors(floors)
                   .setSelective(true)
+                  .setUnread(unread)
                   .addAllSelected(selected.stream().map(Collector::toProto).toList())
                   .setPatienceMillis(Math.toIntExact(longPollWait.toMillis()))
                   .build(),
@@ -313,8 +310,14 @@ public final class Collector implements AutoCloseable {
     }
 
     private void release() {
+      CompletableFuture<Void> awaitedByQueries = caughtUp;
+      boolean behind = unread && failingSinceNanos == null;
       inFlight.set(false);
-      caughtUp.complete(null);
+      if (!behind) {
+        awaitedByQueries.complete(null);
+      } else if (!collected.demand().isAbsent()) {
+        loop.execute(() -> Collector.this.collect(shardId::equals));
+      }
     }
 
     private void onResponse(
@@ -323,9 +326,9 @@ public final class Collector implements AutoCloseable {
         Set<RankingKey> selected,
         CollectTopKResponse response) {
       timeout = TIMEOUT;
-      longPollWait = hasChanges(known, response) ? Duration.ZERO : LONG_POLL_WAIT;
+      longPollWait = unread || hasChanges(known, response) ? Duration.ZERO : LONG_POLL_WAIT;
       List<String> errors = collected.accept(shardId, known, selected, response);
-      if (awaited.get() < MERGES_PER_ROUND) {
+      if (!unread && awaited.get() < MERGES_PER_ROUND) {
         rankings.refresh();
       }
       if (!errors.isEmpty()) {

@@ -166,7 +166,7 @@ public final class RangeRankings {
         CollectTopKResponse.newBuilder()
             .setShardId(shardId)
             .setSelective(floors.selected() != null);
-    Set<Long> uids = uidsOf(floors.selected());
+    Set<Long> uids = request.getUnread() ? Set.of() : uidsOf(floors.selected());
     Set<Long> covered = new HashSet<>(uids);
     // Before the ranges are read: a metric is recreated only after they have dropped the old one.
     for (NamespaceDefinition namespace : namespaces.get().unsorted()) {
@@ -177,7 +177,8 @@ public final class RangeRankings {
     }
     return RangeFanOut.fromEach(
         ranges.all(),
-        range -> range.published(floors, uids),
+        range ->
+            request.getUnread() ? range.publishedUnread(floors) : range.published(floors, uids),
         (range, published) -> {
           covered.retainAll(published.covered());
           response.addRanges(

@@ -335,6 +335,11 @@ public final class RangeHandle implements EventSource {
     return dispatcher.dispatch(open -> open.publish(floors, namespaceUids));
   }
 
+  /** As {@link #published}, for a caller that only checks that the range is readable. */
+  public CompletableFuture<@Nullable Publication> publishedUnread(RankingFloors floors) {
+    return dispatcher.dispatch(open -> open.publishUnread(floors));
+  }
+
   @Override
   public CompletableFuture<@Nullable EventPage> events(EventQuery query) {
     return readServed(engine -> {

@@ -31,6 +31,12 @@ public final class RangeQueries {
   /** The minimum interval between recomputations, however many collectors poll. */
   static final Duration PUBLISH_EVERY = Duration.ofMillis(200);
 
+  /**
+   * The interval while no query reads the rankings. It keeps the floors useful for the next one,
+   * and removes deleted keys from the heap.
+   */
+  static final Duration PUBLISH_UNREAD_EVERY = Duration.ofMinutes(1);
+
   private final RangeEngine engine;
   private final long epoch;
   private final InstantSource clock;
@@ -107,6 +113,17 @@ public final class RangeQueries {
         .exceptionally(unreadable ->
             new RangeHandle.Publication(
                 epoch, rankings(new RankingFloors(Map.of(), Set.of())), Set.of()));
+  }
+
+  /** Confirms the last rankings without ranking any key. So the result covers no namespace. */
+  CompletableFuture<RangeHandle.@Nullable Publication> publishUnread(RankingFloors floors) {
+    long now = clock.millis();
+    PublishedRankings known = latest;
+    return known == null
+            || Elapsed.atLeast(PUBLISH_UNREAD_EVERY.toMillis(), known.publishedAtMillis(), now)
+        ? publish(floors, Set.of())
+        : CompletableFuture.completedFuture(
+            new RangeHandle.Publication(epoch, known.asOf(now), Set.of()));
   }
 
   private RangeHandle.Publication published(RankingFloors floors, Set<Long> namespaceUids) {
