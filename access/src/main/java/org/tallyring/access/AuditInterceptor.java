@@ -9,6 +9,7 @@ import com.google.protobuf.util.JsonFormat;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.call.DirectMethods;
 
 /**
  * Writes one JSON audit line per call that requires the admin role: caller, address, request,
@@ -58,14 +60,12 @@ public final class AuditInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    String method = call.getMethodDescriptor().getFullMethodName();
     Call gated = Call.current();
     RequiredPermission permission = gated.policy().permission();
     if (permission.role() != Role.ADMIN) {
       return next.startCall(call, headers);
     }
-    Entry entry =
-        new Entry(method.substring(method.lastIndexOf('.') + 1), permission, gated.origin());
+    Entry entry = new Entry(call.getMethodDescriptor(), permission, gated.origin());
     ServerCall.Listener<Q> listener =
         next.startCall(
             new SimpleForwardingServerCall<>(call) {
@@ -97,6 +97,25 @@ public final class AuditInterceptor implements ServerInterceptor {
     };
   }
 
+  /** Audits a method that the aggregator in this process calls for its {@link Call#current}. */
+  public <Q, R> DirectMethods.Handler<Q, R> around(
+      MethodDescriptor<Q, R> method, DirectMethods.Handler<Q, R> handler) {
+    RequiredPermission permission = MethodPolicies.of(method).permission();
+    if (permission.role() != Role.ADMIN) {
+      return handler;
+    }
+    return (request, deadline, cancelled) -> {
+      Entry entry = new Entry(method, permission, Call.current().origin());
+      entry.begin((Message) request);
+      return handler
+          .start(request, deadline, cancelled)
+          .whenComplete((response, failure) -> {
+            entry.response = (Message) response;
+            entry.end(failure == null ? Status.OK : Status.fromThrowable(failure));
+          });
+    };
+  }
+
   /** Collects the audit line of one call. */
   private final class Entry {
 
@@ -108,8 +127,9 @@ public final class AuditInterceptor implements ServerInterceptor {
     private volatile @Nullable Message previous;
     private boolean ended;
 
-    Entry(String method, RequiredPermission permission, CallContext context) {
-      this.method = method;
+    Entry(MethodDescriptor<?, ?> method, RequiredPermission permission, CallContext context) {
+      String name = method.getFullMethodName();
+      this.method = name.substring(name.lastIndexOf('.') + 1);
       this.permission = permission;
       this.context = context;
     }

@@ -224,12 +224,12 @@ public final class ServerGroup implements AutoCloseable {
   public CompletableFuture<Void> connectAggregator() {
     AggregatorServer started = aggregator();
     started.retryDiscovery();
-    // The first collection uses gRPC, to open the connections that admin calls and streams need.
+    // The first collection uses gRPC, to open the connections that streams need.
     return started
         .complete()
         .thenRun(() ->
             shardsByAddress.forEach(
-                (address, shard) -> started.addInProcessShard(address, shard.directMethods())));
+                (address, shard) -> started.addInProcessShard(address, shard.local())));
   }
 
   /** The time of all its servers. */

@@ -1,21 +1,20 @@
 package org.tallyring.aggregator.collect;
 
-import com.google.common.math.LongMath;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.ShardCalls.CallFuture;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.call.LocalShard;
 
 /**
  * Calls a shard of this process without gRPC. As over gRPC, a call fails at its deadline and when
@@ -23,19 +22,11 @@ import org.tallyring.proto.call.DirectMethods;
  * thread. Thread-safe and never blocking.
  */
 public final class InProcessShard {
-  private record Pending(long dueNanos, long id, Executor executor, CallFuture<?> call) {}
-
   private final DirectMethods methods;
-  private final EventLoop loop;
+  private final BooleanSupplier hasSession;
   private final Supplier<Executor> continuations;
-  private final long originNanos;
-
-  /** The loop cannot cancel a timer, so only the earliest deadline has one. */
-  private final NavigableSet<Pending> pending =
-      new TreeSet<>(Comparator.comparingLong(Pending::dueNanos).thenComparingLong(Pending::id));
-
-  private long timerNanos = Long.MAX_VALUE;
-  private long nextId;
+  private final DeadlineQueue timeouts;
+  private volatile boolean live = true;
 
   /**
    * Creates the caller's side of a shard's methods.
@@ -43,11 +34,20 @@ public final class InProcessShard {
    * @param continuations chooses, on the calling thread, where a pending call completes. The shard
    *     responds on a range's loop, where a merge would delay increments.
    */
-  public InProcessShard(DirectMethods methods, EventLoop loop, Supplier<Executor> continuations) {
+  public InProcessShard(
+      DirectMethods methods,
+      BooleanSupplier hasSession,
+      EventLoop loop,
+      Supplier<Executor> continuations) {
     this.methods = methods;
-    this.loop = loop;
+    this.hasSession = hasSession;
     this.continuations = continuations;
-    originNanos = loop.nanoTime();
+    timeouts = new DeadlineQueue(loop::schedule, loop::nanoTime);
+  }
+
+  /** See {@link LocalShard#hasSession}. */
+  boolean hasSession() {
+    return hasSession.getAsBoolean();
   }
 
   /** Returns null if the method needs gRPC. */
@@ -77,58 +77,36 @@ public final class InProcessShard {
     return call;
   }
 
-  private synchronized Executor await(CallFuture<?> call, long nanos) {
-    Pending added =
-        new Pending(LongMath.saturatedAdd(now(), nanos), nextId++, continuations.get(), call);
-    pending.add(added);
-    var _ = call.whenComplete((response, failure) -> remove(added));
-    setTimer();
-    return added.executor();
+  private Executor await(CallFuture<?> call, long nanos) {
+    Executor executor = continuations.get();
+    DeadlineQueue.Timeout timeout =
+        timeouts.add(
+            nanos,
+            () -> {
+              Throwable failure = live ? timedOut() : left();
+              executor.execute(() -> call.onError(failure));
+            });
+    var _ = call.whenComplete((response, failure) -> timeout.cancel());
+    return executor;
   }
 
-  private synchronized void remove(Pending ended) {
-    pending.remove(ended);
-  }
-
-  private void setTimer() {
-    long due = pending.isEmpty() ? Long.MAX_VALUE : pending.first().dueNanos();
-    if (due < timerNanos) {
-      timerNanos = due;
-      loop.schedule(() -> expire(due), Duration.ofNanos(Math.max(0, due - now())));
+  /** Notes whether the shard is in the topology. If it is not, the pending calls fail. */
+  void setLive(boolean isLive) {
+    live = isLive;
+    if (!isLive) {
+      timeouts.expireAll();
     }
   }
 
-  private synchronized void expire(long dueNanos) {
-    if (dueNanos == timerNanos) {
-      timerNanos = Long.MAX_VALUE;
-      failUpTo(Math.max(dueNanos, now()), InProcessShard::timedOut);
-      setTimer();
-    }
-  }
-
-  /** Fails the pending calls as a lost connection would. */
-  synchronized void disconnect() {
-    failUpTo(
-        Long.MAX_VALUE,
-        Status.UNAVAILABLE.withDescription("the shard left the cluster before it responded")
-            ::asException);
-  }
-
-  private void failUpTo(long dueNanos, Supplier<Throwable> failure) {
-    while (!pending.isEmpty() && pending.first().dueNanos() <= dueNanos) {
-      Pending first = pending.first();
-      pending.remove(first);
-      first.executor().execute(() -> first.call().onError(failure.get()));
-    }
+  private static Throwable left() {
+    return Status.UNAVAILABLE
+        .withDescription("the shard left the cluster before it responded")
+        .asException();
   }
 
   private static Throwable timedOut() {
     return Status.DEADLINE_EXCEEDED
         .withDescription("the shard did not respond before the deadline")
         .asException();
-  }
-
-  private long now() {
-    return loop.nanoTime() - originNanos;
   }
 }

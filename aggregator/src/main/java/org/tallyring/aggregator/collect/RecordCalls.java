@@ -55,7 +55,8 @@ public final class RecordCalls {
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     Retry retry = request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE;
     return ShardCalls.inOrder(
-        route(request),
+        calls.hasSilentShard() ? null : calls.ownAddress(),
+        () -> route(request),
         retry,
         (address, resent) -> {
           RecordRequest sent = resent ? Marks.resent(request) : request;

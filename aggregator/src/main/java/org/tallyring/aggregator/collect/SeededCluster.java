@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.TopologyFeed;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 
 /** Discovers the cluster through the addresses of seed shards. Thread-safe. */
@@ -103,6 +104,11 @@ public final class SeededCluster implements Cluster, AutoCloseable {
                 shard, shards, () -> loop.nanoTime() - endsAt < 0, () -> channels.abort(shard));
       }
     });
+  }
+
+  /** Reads the topology from a shard of this process. */
+  public void watchInProcess(String address, LocalShard shard) {
+    feed.watchInProcess(address, shard);
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */

@@ -1,8 +1,11 @@
 package org.tallyring.aggregator.collect;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.collect.Iterables;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -12,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.Departure;
 import org.tallyring.proto.call.Tasks;
@@ -85,9 +88,7 @@ public final class ShardCalls {
     AtomicBoolean wasLive = new AtomicBoolean(true);
     cluster.watch(topology -> {
       boolean live = topology.addresses().containsValue(address);
-      if (!live) {
-        shard.disconnect();
-      }
+      shard.setLive(live);
       if (wasLive.getAndSet(live) && !live) {
         // The cause may be a cut link to a shard that stays live. Calls would wait on that
         // link.
@@ -176,19 +177,21 @@ public final class ShardCalls {
   }
 
   /**
-   * Like {@link #toAny(MethodDescriptor, Object, Duration, Retry, String)}, with no preferred
-   * shard.
+   * Like {@link #toAny(MethodDescriptor, Object, Duration, Retry, String)}, and prefers the shard
+   * of this process unless it has lost ZooKeeper.
    */
   public <Q, R> CompletableFuture<R> toAny(
       MethodDescriptor<Q, R> method, Q request, Duration timeout, Retry retry) {
-    return toAny(method, request, timeout, retry, null);
+    String own = ownAddress();
+    boolean current = own != null && requireNonNull(inProcessShards.get(own)).hasSession();
+    return toAny(method, request, timeout, retry, current ? own : null);
   }
 
   /**
    * Calls a live shard, chosen round-robin. Fails over if the shard is unreachable or, for a {@code
    * SAFE} call, unavailable. Each shard is tried at most once.
    *
-   * @param preferred the address to try first, if that shard is live and not silent; null for any
+   * @param preferred a live shard to try first, unless it is silent; null for any
    */
   public <Q, R> CompletableFuture<R> toAny(
       MethodDescriptor<Q, R> method,
@@ -196,13 +199,10 @@ public final class ShardCalls {
       Duration timeout,
       Retry retry,
       @Nullable String preferred) {
-    List<String> addresses = rotatedAddresses();
-    if (preferred != null && !isSilent(preferred) && addresses.remove(preferred)) {
-      addresses.add(0, preferred);
-    }
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     return inOrder(
-        addresses,
+        preferred == null || isSilent(preferred) ? null : preferred,
+        this::rotatedAddresses,
         retry,
         (address, resent) ->
             to(address, method, request, Duration.ofNanos(deadlineNanos - System.nanoTime())));
@@ -214,7 +214,8 @@ public final class ShardCalls {
    */
   public <Q, R> CompletableFuture<R> toAnyForLast(MethodDescriptor<Q, R> method, Q request) {
     return inOrder(
-        rotatedAddresses(),
+        null,
+        this::rotatedAddresses,
         Retry.UNSAFE,
         (address, resent) -> call(address, method, request, CallOptions.DEFAULT));
   }
@@ -224,14 +225,25 @@ public final class ShardCalls {
     CompletableFuture<R> start(String address, boolean resent);
   }
 
-  /** Calls the first address, and fails over to the next ones as {@link #toAny} does. */
-  static <R> CompletableFuture<R> inOrder(List<String> addresses, Retry retry, Attempt<R> call) {
-    if (addresses.isEmpty()) {
+  /**
+   * Calls one shard, and fails over to others as {@link #toAny} does.
+   *
+   * @param first null for the first of {@code all}
+   * @param all lists the live shards in order. Most calls never need it
+   */
+  static <R> CompletableFuture<R> inOrder(
+      @Nullable String first, Supplier<List<String>> all, Retry retry, Attempt<R> call) {
+    Attempts<R> attempts = new Attempts<>(call, retry, all);
+    String address = first != null ? first : attempts.nextAddress();
+    if (address == null) {
       return CompletableFuture.failedFuture(noShard());
     }
-    Attempts<R> attempts = new Attempts<>(call, retry, addresses);
-    attempts.next();
+    attempts.start(address);
     return attempts.result;
+  }
+
+  boolean hasSilentShard() {
+    return !silentAddresses.isEmpty();
   }
 
   boolean isSilent(String address) {
@@ -293,18 +305,28 @@ public final class ShardCalls {
 
     private final Attempt<R> call;
     private final Retry retry;
-    private final Iterator<String> addresses;
+    private final Supplier<List<String>> all;
+    private final List<String> tried = new ArrayList<>(1);
+
+    /** It names the original caller, whom a later shard must learn too. */
+    private final Context context = Context.current();
+
     private volatile @Nullable Throwable lastRejection;
     final CompletableFuture<R> result = new CompletableFuture<>();
 
-    Attempts(Attempt<R> call, Retry retry, List<String> addresses) {
+    Attempts(Attempt<R> call, Retry retry, Supplier<List<String>> all) {
       this.call = call;
       this.retry = retry;
-      this.addresses = addresses.iterator();
+      this.all = all;
     }
 
-    void next() {
-      CompletableFuture<R> attempt = call.start(addresses.next(), lastRejection != null);
+    @Nullable String nextAddress() {
+      return Iterables.find(all.get(), address -> !tried.contains(address), null);
+    }
+
+    void start(String address) {
+      tried.add(address);
+      CompletableFuture<R> attempt = call.start(address, lastRejection != null);
       result.whenComplete((response, failure) -> {
         if (result.isCancelled()) {
           attempt.cancel(false);
@@ -315,18 +337,23 @@ public final class ShardCalls {
               (response, failure) -> {
                 if (failure == null) {
                   result.complete(response);
-                } else if (addresses.hasNext()
-                    && isRetryable(attempt, failure)
-                    && !result.isDone()) {
-                  if (!wasNeverSent(attempt)) {
-                    lastRejection = failure;
-                  }
-                  next();
                 } else {
-                  result.completeExceptionally(errorToReport(attempt, Errors.unwrap(failure)));
+                  failOver(attempt, failure);
                 }
               },
               result::completeExceptionally));
+    }
+
+    private void failOver(CompletableFuture<R> attempt, Throwable failure) {
+      String next = isRetryable(attempt, failure) && !result.isDone() ? nextAddress() : null;
+      if (next == null) {
+        result.completeExceptionally(errorToReport(attempt, Errors.unwrap(failure)));
+        return;
+      }
+      if (!wasNeverSent(attempt)) {
+        lastRejection = failure;
+      }
+      context.run(() -> start(next));
     }
 
     private boolean isRetryable(CompletableFuture<R> attempt, Throwable failure) {

@@ -28,7 +28,7 @@ import org.tallyring.aggregator.port.PublicPort;
 import org.tallyring.aggregator.web.ProcessHealth;
 import org.tallyring.aggregator.web.http.AllowedOrigins;
 import org.tallyring.aggregator.web.http.RestApi;
-import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.credential.Credentials;
 
 /*
@@ -204,8 +204,8 @@ public final class AggregatorServer implements AutoCloseable {
   /**
    * Registers a shard of this process, to be called without gRPC. Its address is {@code host:port}.
    */
-  public void addInProcessShard(String address, DirectMethods methods) {
-    services.addInProcessShard(address, methods);
+  public void addInProcessShard(String address, LocalShard shard) {
+    services.addInProcessShard(address, shard);
   }
 
   /** Rejects writes at once while this machine reaches no other, and so no quorum of bookies. */

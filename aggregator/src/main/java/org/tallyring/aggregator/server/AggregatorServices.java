@@ -38,6 +38,7 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.round.ReadRoundService;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -168,8 +169,11 @@ final class AggregatorServices implements AutoCloseable {
     cluster.lookNow();
   }
 
-  void addInProcessShard(String address, DirectMethods methods) {
-    calls.addInProcessShard(address, new InProcessShard(methods, loop, requestLoops::current));
+  void addInProcessShard(String address, LocalShard shard) {
+    calls.addInProcessShard(
+        address,
+        new InProcessShard(shard.directMethods(), shard::hasSession, loop, requestLoops::current));
+    cluster.watchInProcess(address, shard);
   }
 
   void rejectWritesWhile(BooleanSupplier isolated) {

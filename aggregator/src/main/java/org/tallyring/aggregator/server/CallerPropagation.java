@@ -21,8 +21,6 @@ final class CallerPropagation implements ClientInterceptor {
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
 
-    // gRPC runs a call's listener in the context that created the call. A retry at another shard
-    // starts in that listener, outside the request's thread, and finds the caller there.
     Call cause = Call.currentOrNull();
     ClientCall<Q, R> call = next.newCall(method, options);
     if (cause == null || MethodPolicies.of(method).permission().role() != Role.ADMIN) {

@@ -100,7 +100,7 @@ final class ClusterScansTest {
             });
     calls.addInProcessShard(
         Objects.requireNonNull(cluster.topology().addresses().get(shardId)),
-        new InProcessShard(methods, loop, () -> loop));
+        new InProcessShard(methods, () -> true, loop, () -> loop));
   }
 
   @Test
@@ -129,6 +129,7 @@ final class ClusterScansTest {
                             .addRanges(
                                 RangeVersion.newBuilder().setEpoch(cluster.topology().epoch(0)))
                             .build())),
+            () -> true,
             loop,
             () -> loop));
     ScanRequest.Builder request = SCAN_ALL_KEYS.toBuilder().addRanges(0);

@@ -583,6 +583,7 @@ final class CollectorTest {
             DirectMethods.NONE.with(
                 RangeServiceGrpc.getCollectTopKMethod(),
                 (request, deadline, cancelled) -> shard.apply(request)),
+            () -> true,
             loop,
             () -> loop));
   }

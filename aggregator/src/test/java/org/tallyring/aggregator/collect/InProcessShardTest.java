@@ -32,6 +32,7 @@ final class InProcessShardTest {
                 started.add(cancelled);
                 return response;
               }),
+          () -> true,
           loop,
           () -> continuations::add);
 

@@ -101,6 +101,7 @@ final class RecordCallsTest {
                   called.add("direct");
                   return response;
                 }),
+            () -> true,
             loop,
             () -> Runnable::run));
   }

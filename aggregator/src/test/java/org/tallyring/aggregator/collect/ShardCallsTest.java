@@ -280,7 +280,7 @@ final class ShardCallsTest {
       await().until(() -> cluster.topology().addresses().size() == 3);
       ShardCalls calls = new ShardCalls(cluster, loop);
       calls.addInProcessShard(
-          local, new InProcessShard(DirectMethods.NONE, loop, () -> Runnable::run));
+          local, new InProcessShard(DirectMethods.NONE, () -> true, loop, () -> Runnable::run));
       CompletableFuture<RecordResponse> record =
           calls.toAny(
               CounterServiceGrpc.getRecordMethod(),
@@ -362,7 +362,8 @@ final class ShardCallsTest {
 
     CompletableFuture<String> result =
         ShardCalls.inOrder(
-            List.of("a", "b"),
+            null,
+            () -> List.of("a", "b"),
             Retry.SAFE,
             (address, resent) -> {
               if (address.equals("b")) {

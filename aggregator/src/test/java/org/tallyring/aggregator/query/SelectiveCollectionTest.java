@@ -252,7 +252,7 @@ final class SelectiveCollectionTest {
               return new CompletableFuture<>();
             });
     calls.addInProcessShard(
-        Objects.requireNonNull(owner), new InProcessShard(methods, loop, () -> loop));
+        Objects.requireNonNull(owner), new InProcessShard(methods, () -> true, loop, () -> loop));
 
     for (int i = 0; i < 4; i++) {
       var _ =

@@ -4,9 +4,11 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
@@ -37,7 +39,7 @@ final class Subscription
 
   private final EventLoop loop;
   private final Listener listener;
-  private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
+  private volatile Consumer<String> cancel = reason -> {};
   private boolean ended;
 
   Subscription(String address, EventLoop loop, Listener listener) {
@@ -65,18 +67,23 @@ final class Subscription
         FIRST_SNAPSHOT_TIMEOUT);
   }
 
+  /** Opens the stream of a shard in this process. */
+  void start(LocalShard shard) {
+    Runnable end = shard.watchTopology(this);
+    cancel = reason -> end.run();
+  }
+
   /** Cancels the stream, unless it has ended. */
   void abandon(String reason) {
-    ClientCallStreamObserver<WatchTopologyRequest> open = call;
-    if (!ended && open != null) {
-      open.cancel(reason, null);
+    if (!ended) {
+      cancel.accept(reason);
     }
     end(Status.CANCELLED.withDescription(reason).asRuntimeException());
   }
 
   @Override
   public void beforeStart(ClientCallStreamObserver<WatchTopologyRequest> call) {
-    this.call = call;
+    cancel = reason -> call.cancel(reason, null);
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.Topology;
 
 /**
@@ -112,6 +114,7 @@ public final class TopologyFeed implements AutoCloseable {
   /** The address of each shard that has departed within {@link #MAX_LAG}, once per departure. */
   private final List<String> justDeparted = new ArrayList<>();
 
+  private final Map<String, LocalShard> inProcess = new HashMap<>();
   private int nextCandidate;
   private int nextBackup;
   private @Nullable Subscription main;
@@ -167,6 +170,22 @@ public final class TopologyFeed implements AutoCloseable {
     if (!watchingShards.get() && watchingShards.compareAndSet(false, true)) {
       loop.execute(this::addBackups);
     }
+  }
+
+  /**
+   * Subscribes to a shard of this process, without a socket. Another shard stays watched too, and
+   * reports it if this one is cut off.
+   */
+  public void watchInProcess(String address, LocalShard shard) {
+    loop.execute(() -> {
+      List<Subscription> remote =
+          subscriptions.stream().filter(open -> open.address.equals(address)).toList();
+      inProcess.put(address, shard);
+      if (!closed) {
+        open(address);
+      }
+      remote.forEach(open -> open.abandon("the shard is in this process"));
+    });
   }
 
   /** The seeds, with those that have dropped out of the topology last. */
@@ -288,7 +307,12 @@ public final class TopologyFeed implements AutoCloseable {
   private Subscription open(String address) {
     Subscription subscription = new Subscription(address, loop, events);
     subscriptions.add(subscription);
-    subscription.start(channels);
+    LocalShard local = inProcess.get(address);
+    if (local == null) {
+      subscription.start(channels);
+    } else {
+      subscription.start(local);
+    }
     return subscription;
   }
 

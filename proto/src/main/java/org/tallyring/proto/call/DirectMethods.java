@@ -36,8 +36,12 @@ public final class DirectMethods {
   }
 
   public <Q, R> DirectMethods with(MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+    return with(new DirectMethods(Map.of(method.getFullMethodName(), new Method(method, handler))));
+  }
+
+  public DirectMethods with(DirectMethods others) {
     Map<String, Method> more = new HashMap<>(methods);
-    more.put(method.getFullMethodName(), new Method(method, handler));
+    more.putAll(others.methods);
     return new DirectMethods(more);
   }
 

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -29,8 +30,17 @@ final class AdminEndpoint implements BindableService {
   /** Fails fast without ZooKeeper; some calls would otherwise block past their deadline. */
   private final Supplier<SessionState> session;
 
-  AdminEndpoint(Supplier<SessionState> session) {
+  private final DirectCalls direct;
+  private DirectMethods directMethods = DirectMethods.NONE;
+
+  AdminEndpoint(Supplier<SessionState> session, DirectCalls direct) {
     this.session = session;
+    this.direct = direct;
+  }
+
+  /** The methods that were bound as {@link #unary}, for the aggregator in this process. */
+  DirectMethods directMethods() {
+    return directMethods;
   }
 
   @Override
@@ -39,6 +49,7 @@ final class AdminEndpoint implements BindableService {
   }
 
   <Q, R> void unary(MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
+    directMethods = directMethods.with(method, direct.admin(method, handler));
     observed(method, (request, call) -> Calls.respond(call, handler.apply(request)));
   }
 

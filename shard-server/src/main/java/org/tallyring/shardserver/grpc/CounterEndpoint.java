@@ -5,7 +5,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceImplBase;
@@ -26,15 +25,12 @@ import org.tallyring.shardserver.read.SeriesReader;
 import org.tallyring.shardserver.read.SourcePositionsReader;
 import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.RecordStreamHandler;
-import org.tallyring.shardserver.write.RowRecorder;
+import org.tallyring.shardserver.write.WriteQueue;
 
 /** CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {
 
-  /** Converting this many increments to columns is cheaper than a thread switch. */
-  static final int MAX_INLINE_INCREMENTS = 20;
-
-  private final RowRecorder rows;
+  private final WriteQueue writes;
   private final BatchRouter router;
   private final CountsReader counts;
   private final SeriesReader series;
@@ -47,13 +43,13 @@ final class CounterEndpoint extends CounterServiceImplBase {
    * @param executor runs large requests, which would stall the event loop
    */
   CounterEndpoint(
-      RowRecorder rows,
+      WriteQueue writes,
       BatchRouter router,
       CountsReader counts,
       SeriesReader series,
       SourcePositionsReader positions,
       Executor executor) {
-    this.rows = rows;
+    this.writes = writes;
     this.router = router;
     this.counts = counts;
     this.series = series;
@@ -65,15 +61,7 @@ final class CounterEndpoint extends CounterServiceImplBase {
   public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
     Context context = Context.current();
     Sender sender = new Sender(context.getDeadline(), context::isCancelled);
-    if (request.getIncrementsCount() <= MAX_INLINE_INCREMENTS) {
-      Loop.together(
-          request.getSerializedSize(), () -> Calls.respond(call, rows.record(request, sender)));
-    } else {
-      Calls.respond(
-          call,
-          CompletableFuture.supplyAsync(() -> rows.record(request, sender), executor)
-              .thenCompose(Function.identity()));
-    }
+    Calls.respond(call, writes.record(request, sender));
   }
 
   /** Serves {@link #recordStream} without decoding the batches; see {@link CounterBinding}. */

@@ -1,62 +1,64 @@
 package org.tallyring.shardserver.grpc;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiFunction;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.AuditInterceptor;
 import org.tallyring.access.MethodPolicy;
 import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
-import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Sender;
-import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.write.WriteQueue;
 
 /**
  * Gives the calls of an aggregator in this process the limits and errors of the RPCs. The
  * aggregator has authorized and admitted the requests. Thread-safe.
  */
 final class DirectCalls {
-  private static final int MAX_BURST = 256;
-
-  private record Write(int bytes, Runnable start) {}
-
   private final Executor executor;
-  private final Executor serial;
-
-  /** Bounded, because a write stays here after its caller has left. */
-  private final BlockingQueue<Write> queue;
-
-  DirectCalls(int maxQueuedWrites, Executor executor) {
-    queue = new LinkedBlockingQueue<>(maxQueuedWrites);
-    this.executor = executor;
-    serial = MoreExecutors.newSequentialExecutor(executor);
-  }
+  private final ScheduledExecutorService scheduler;
+  private final @Nullable AuditInterceptor audit;
 
   /**
-   * The caller's thread only queues a write, because a standalone's append can block on a stalled
-   * disk. Small requests that queue up are admitted as one burst, and so share an fsync.
+   * Prepares the admin calls.
+   *
+   * @param executor runs their handlers
+   * @param audit null if audit logging is disabled
    */
-  Handler<RecordRequest, RecordResponse> write(
-      BiFunction<RecordRequest, Sender, CompletableFuture<RecordResponse>> recorder) {
-    return limited((request, deadline, cancelled) ->
-        CompletableFuture.completedFuture(request)
-            .thenComposeAsync(
-                same -> recorder.apply(request, new Sender(deadline, cancelled)),
-                request.getIncrementsCount() > CounterEndpoint.MAX_INLINE_INCREMENTS
-                    ? executor
-                    : start -> enqueue(new Write(request.getSerializedSize(), start))));
+  DirectCalls(
+      Executor executor, ScheduledExecutorService scheduler, @Nullable AuditInterceptor audit) {
+    this.executor = executor;
+    this.scheduler = scheduler;
+    this.audit = audit;
+  }
+
+  /** As in gRPC, the calls that the handler makes to peers end with it, and at its deadline. */
+  <Q, R> Handler<Q, R> admin(
+      MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
+    Handler<Q, R> started =
+        internal((request, deadline, cancelled) -> {
+          Context.CancellableContext context = Context.ROOT.withDeadline(deadline, scheduler);
+          return CompletableFuture.completedFuture(request)
+              .thenComposeAsync(handler, context.fixedContextExecutor(executor))
+              .whenComplete((response, failure) -> context.close());
+        });
+    return audit == null ? started : audit.around(method, started);
+  }
+
+  static Handler<RecordRequest, RecordResponse> write(WriteQueue writes) {
+    return limited(
+        (request, deadline, cancelled) -> writes.record(request, new Sender(deadline, cancelled)));
   }
 
   static <Q extends MessageLite, R> Handler<Q, R> lookup(Function<Q, CompletableFuture<R>> reader) {
@@ -88,21 +90,5 @@ final class DirectCalls {
                       "the shard is shutting down. Retry")
                   : Calls.toStatus(failure);
             });
-  }
-
-  private void enqueue(Write write) {
-    if (!queue.offer(write)) {
-      throw Errors.fromProto(BatchResponses.overloaded().getError());
-    }
-    serial.execute(this::startBurst);
-  }
-
-  private void startBurst() {
-    List<Write> burst = new ArrayList<>();
-    if (queue.drainTo(burst, MAX_BURST) > 0) {
-      Loop.together(
-          burst.stream().mapToInt(Write::bytes).sum(),
-          () -> burst.forEach(write -> write.start().run()));
-    }
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -22,7 +23,9 @@ import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.access.overload.Entrance;
+import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.round.ReadRoundService;
@@ -33,8 +36,10 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.correction.RangeCorrections;
 import org.tallyring.shardserver.event.EventWatches;
 import org.tallyring.shardserver.journal.SnapshotArchive;
@@ -54,10 +59,11 @@ import org.tallyring.shardserver.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.view.RangeScans;
 import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.RowRecorder;
+import org.tallyring.shardserver.write.WriteQueue;
 import org.tallyring.topology.range.RangeTable;
 
 /** Wires together a shard's gRPC services, independently of the transport. */
-public final class ShardServices implements AutoCloseable {
+public final class ShardServices implements LocalShard, AutoCloseable {
 
   private final HealthStatusManager health = new HealthStatusManager();
   private final String shardId;
@@ -160,7 +166,10 @@ public final class ShardServices implements AutoCloseable {
                 name -> Optional.ofNullable(watch.view().namespaces().get(name)),
                 clock,
                 security.audit());
-    var admin = new AdminEndpoint(routing.coordination::sessionState);
+    var admin =
+        new AdminEndpoint(
+            routing.coordination::sessionState,
+            new DirectCalls(executor, routing.scheduler, audit));
     var owners = new OwnerCalls(watch, routing.peers, snapshotCalls);
     new NamespaceAdmin(admin, routing, owners, snapshotCalls).bind();
     SnapshotAdmin.bind(admin, routing, snapshots, owners, snapshotCalls);
@@ -168,6 +177,8 @@ public final class ShardServices implements AutoCloseable {
     admin.observed(AdminServiceGrpc.getWatchEventsMethod(), events::begin);
 
     String clusterId = watch.view().config().getId();
+    Scheduler roundWriter = CallThreads.direct(routing.scheduler);
+    var timeouts = new DeadlineQueue(roundWriter::schedule, System::nanoTime);
     RowRecorder rows =
         new RowRecorder(
             clusterId,
@@ -178,34 +189,34 @@ public final class ShardServices implements AutoCloseable {
             namespaces,
             clock,
             routing.scheduler,
+            timeouts,
             admission::rangesAreBehind);
-    var counter =
-        new CounterEndpoint(
-            rows,
-            router,
-            counts,
-            series,
-            new SourcePositionsReader(routing.fanOut, namespaces),
-            executor);
-    var direct = new DirectCalls(calls.limit(), executor);
-    directMethods =
+    var writes = new WriteQueue(rows::record, calls.limit(), executor, timeouts);
+    var positions = new SourcePositionsReader(routing.fanOut, namespaces);
+    var counter = new CounterEndpoint(writes, router, counts, series, positions, executor);
+    DirectMethods reads =
         DirectMethods.NONE
-            .with(CounterServiceGrpc.getRecordMethod(), direct.write(rows::record))
             .with(CounterServiceGrpc.getGetCountsMethod(), DirectCalls.lookup(counter::counts))
             .with(CounterServiceGrpc.getGetSeriesMethod(), DirectCalls.lookup(series::series))
-            .with(
-                RangeServiceGrpc.getCollectTopKMethod(),
-                DirectCalls.internal(
-                    (request, deadline, cancelled) -> rangeEndpoint.collectTopK(request)))
             .with(
                 ScanServiceGrpc.getScanMethod(),
                 DirectCalls.internal(
                     (request, deadline, cancelled) -> scanEndpoint.run(request, cancelled)));
-    Scheduler roundWriter = CallThreads.direct(routing.scheduler);
+    directMethods =
+        reads
+            .with(admin.directMethods())
+            .with(CounterServiceGrpc.getRecordMethod(), DirectCalls.write(writes))
+            .with(
+                CounterServiceGrpc.getGetSourcePositionsMethod(),
+                DirectCalls.lookup(positions::positions))
+            .with(
+                RangeServiceGrpc.getCollectTopKMethod(),
+                DirectCalls.internal(
+                    (request, deadline, cancelled) -> rangeEndpoint.collectTopK(request)));
     services =
         List.of(
             new CounterBinding(counter),
-            new ReadRoundService(directMethods, CarriedReads::authorize, () -> roundWriter),
+            new ReadRoundService(reads, CarriedReads::authorize, () -> roundWriter),
             rangeEndpoint,
             scanEndpoint,
             admin,
@@ -225,8 +236,19 @@ public final class ShardServices implements AutoCloseable {
     topology.setColocated(neighbours.stream().map(each -> each.shardId).toList());
   }
 
+  @Override
   public DirectMethods directMethods() {
     return directMethods;
+  }
+
+  @Override
+  public boolean hasSession() {
+    return routing.coordination.sessionState() == SessionState.CONNECTED;
+  }
+
+  @Override
+  public Runnable watchTopology(StreamObserver<WatchTopologyResponse> watcher) {
+    return topology.watchInProcess(watcher);
   }
 
   /** Adds all services to a server builder, behind the gate. */

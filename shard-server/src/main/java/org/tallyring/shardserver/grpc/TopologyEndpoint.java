@@ -9,6 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Topology;
@@ -37,6 +39,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
   private final AtomicBoolean publishScheduled = new AtomicBoolean();
   private volatile Topology latest = Topology.getDefaultInstance();
   private volatile Set<String> neighbours = Set.of();
+  private volatile boolean closed;
 
   TopologyEndpoint(String cluster, Coordination coordination, Executor executor) {
     this.executor = executor;
@@ -89,9 +92,24 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
   @Override
   public void watchTopology(
       WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> responses) {
-    Watcher watcher = new Watcher((ServerCallStreamObserver<WatchTopologyResponse>) responses);
-    watcher.calls.setOnReadyHandler(watcher::offer);
-    watcher.calls.setOnCancelHandler(() -> watchers.remove(watcher));
+    var call = (ServerCallStreamObserver<WatchTopologyResponse>) responses;
+    Watcher watcher = new Watcher(call, () -> !call.isCancelled() && call.isReady());
+    call.setOnReadyHandler(watcher::offer);
+    call.setOnCancelHandler(watcher::remove);
+    add(watcher);
+  }
+
+  /** See {@link LocalShard#watchTopology}. */
+  Runnable watchInProcess(StreamObserver<WatchTopologyResponse> responses) {
+    Watcher watcher = new Watcher(responses, () -> true);
+    add(watcher);
+    if (closed) {
+      watcher.end();
+    }
+    return watcher::remove;
+  }
+
+  private void add(Watcher watcher) {
     watchers.add(watcher);
     refresh();
     watcher.offer();
@@ -99,31 +117,35 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
 
   /** Ends all watches, so that watchers fail over to another shard. */
   void close() {
+    closed = true;
     watchers.forEach(Watcher::end);
-    watchers.clear();
   }
 
   private final class Watcher {
-    private final ServerCallStreamObserver<WatchTopologyResponse> calls;
+    private final StreamObserver<WatchTopologyResponse> responses;
+    private final BooleanSupplier ready;
     private Topology sent = Topology.getDefaultInstance();
-    private boolean ended;
 
-    Watcher(ServerCallStreamObserver<WatchTopologyResponse> calls) {
-      this.calls = calls;
+    Watcher(StreamObserver<WatchTopologyResponse> responses, BooleanSupplier ready) {
+      this.responses = responses;
+      this.ready = ready;
     }
 
     synchronized void offer() {
       Topology now = latest;
-      if (!ended && !calls.isCancelled() && calls.isReady() && !now.equals(sent)) {
+      if (watchers.contains(this) && ready.getAsBoolean() && !now.equals(sent)) {
         sent = now;
-        calls.onNext(WatchTopologyResponse.newBuilder().setTopology(now).build());
+        responses.onNext(WatchTopologyResponse.newBuilder().setTopology(now).build());
       }
     }
 
+    void remove() {
+      watchers.remove(this);
+    }
+
     synchronized void end() {
-      if (!ended && !calls.isCancelled()) {
-        ended = true;
-        calls.onCompleted();
+      if (watchers.remove(this)) {
+        responses.onCompleted();
       }
     }
   }

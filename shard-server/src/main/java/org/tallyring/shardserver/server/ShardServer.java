@@ -22,7 +22,7 @@ import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.access.overload.Entrance;
-import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.GetStatusResponse;
@@ -317,9 +317,9 @@ public final class ShardServer implements AutoCloseable {
     return shard.isReady();
   }
 
-  /** The RPCs that an aggregator in this process calls without gRPC. */
-  public DirectMethods directMethods() {
-    return services.directMethods();
+  /** The shard as an aggregator in this process uses it. */
+  public LocalShard local() {
+    return services;
   }
 
   public int port() {

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.write;
 
+import com.google.common.collect.Iterables;
 import com.google.rpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,9 +42,10 @@ record Conversion(
     return Values.areKeptBy(metric) || amount.getInteger() != 0;
   }
 
-  /** Whether an increment only reads its quota. */
-  boolean readsQuota(int index) {
-    return empty.contains(index) && request.getIncrements(index).hasLimited();
+  /** Whether every increment only reads its quota. */
+  boolean onlyReadsQuotas() {
+    return empty.size() == request.getIncrementsCount()
+        && Iterables.all(request.getIncrementsList(), Increment::hasLimited);
   }
 
   /** For each row of a batch of these increments, the index of its increment. */

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
 import com.google.rpc.BadRequest.FieldViolation;
 import com.google.rpc.Status;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -124,8 +125,8 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       conversion = RequestContexts.original(call, part.increments(), RequestContexts.of(response));
       rows = conversion.rows(part.increments());
     }
-    List<Integer> limited =
-        rows.stream().filter(row -> received.getIncrements(row).hasLimited()).toList();
+    List<Integer> limited = new ArrayList<>(rows);
+    limited.removeIf(row -> !received.getIncrements(row).hasLimited());
     // Before format 6, the results may be those of other rows, or of a quota in an unknown scale.
     boolean hasCounts =
         !rows.isEmpty()

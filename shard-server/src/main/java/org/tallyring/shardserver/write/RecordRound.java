@@ -1,20 +1,22 @@
 package org.tallyring.shardserver.write;
 
 import com.google.common.hash.Hashing;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.recording.Marks;
@@ -34,15 +36,13 @@ import org.tallyring.shardserver.write.RowBatches.RangeBatch;
  */
 final class RecordRound {
 
-  private static final long DEFAULT_DEADLINE_SECONDS = 10;
-  private static final long RETRY_MILLIS = 50;
-  private static final long SHED_RETRY_MILLIS = 200;
+  private static final Duration MAX_RETRY_TIME = Duration.ofSeconds(10);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(50);
+  private static final Duration SHED_RETRY_DELAY = Duration.ofMillis(200);
 
-  /** The maximum time reserved before the client's deadline for sending the response. */
-  private static final long MAX_RESPONSE_MARGIN_MILLIS = 250;
-
-  /** A deadline at least this far away means that the client has set none. */
-  private static final long NO_DEADLINE_MILLIS = TimeUnit.HOURS.toMillis(1);
+  // The time that is reserved before the client's deadline for sending the response.
+  private static final Duration MIN_RESPONSE_MARGIN = Duration.ofMillis(1);
+  private static final Duration MAX_RESPONSE_MARGIN = Duration.ofMillis(250);
 
   /** Transient rejections, which are retried. */
   private static final Set<ErrorReason> RETRYABLE =
@@ -51,68 +51,57 @@ final class RecordRound {
           ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
           ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
 
-  private final BatchRouter router;
-  private final ScheduledExecutorService scheduler;
-  private final Runnable onBusyOwner;
-  private final RecordCall call;
-  private final ByteString session;
-  private final Deadline deadline;
-  private final long marginMillis;
-  private final Deadline retryDeadline;
-
-  /** The parts that some attempt has counted. Written on the ranges' threads. */
-  private final Set<Part> counted = ConcurrentHashMap.newKeySet();
-
-  RecordRound(
+  /**
+   * What the rounds of a shard share.
+   *
+   * @param scheduler runs the retries
+   * @param onBusyOwner called when an owner sheds a part
+   */
+  record Services(
       BatchRouter router,
       ScheduledExecutorService scheduler,
-      Runnable onBusyOwner,
-      RecordCall call,
-      int round) {
-    this.onBusyOwner = onBusyOwner;
-    this.router = router;
-    this.scheduler = scheduler;
+      DeadlineQueue timeouts,
+      Runnable onBusyOwner) {}
+
+  private final Services services;
+  private final RecordCall call;
+  private final ByteString session;
+  private final long startNanos = System.nanoTime();
+
+  /** The time from the start until the response must be sent. */
+  private final long allowedNanos;
+
+  /** The parts that some attempt has counted. */
+  @GuardedBy("this")
+  private final Set<Part> counted = new HashSet<>();
+
+  RecordRound(Services services, RecordCall call, int round) {
+    this.services = services;
     this.call = call;
     session = session(call.request().getRequestId(), round);
-    deadline =
-        Objects.requireNonNullElseGet(
-            call.sender().deadline(), () -> Deadline.after(1, TimeUnit.DAYS));
-    marginMillis = responseMarginMillis(deadline);
-    retryDeadline =
-        deadline
-            .offset(-marginMillis, TimeUnit.MILLISECONDS)
-            .minimum(Deadline.after(DEFAULT_DEADLINE_SECONDS, TimeUnit.SECONDS));
+    allowedNanos = allowedNanos(call.sender().deadline());
   }
 
   /** Sends the parts that have no outcome yet. */
   CompletableFuture<Void> send(List<RangeBatch> parts) {
-    return exchange(
-        parts.stream().filter(part -> !call.outcomes().isKnown(part.increments().get(0))).toList(),
-        /* lookup= */ false);
+    List<RangeBatch> open = new ArrayList<>(parts);
+    open.removeIf(part -> call.outcomes().isKnown(part.increments().getFirst()));
+    return new Exchange(open, /* lookup= */ false).start();
   }
 
   /** Records what earlier attempts counted, and returns the other parts. Counts nothing. */
   CompletableFuture<List<RangeBatch>> lookUp(List<RangeBatch> parts) {
-    return exchange(parts, /* lookup= */ true)
-        .thenApply(done -> parts.stream().filter(part -> !counted.contains(part.part())).toList());
+    return new Exchange(parts, /* lookup= */ true)
+        .start()
+        .thenApply(done -> parts.stream().filter(part -> !hasCounted(part.part())).toList());
   }
 
-  private CompletableFuture<Void> exchange(List<RangeBatch> parts, boolean lookup) {
-    Map<Part, PartResult> results = new ConcurrentHashMap<>();
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(
-                parts.stream()
-                    .collect(Collectors.groupingBy(part -> part.part().rangeId()))
-                    .values()
-                    .stream()
-                    .map(ofRange -> sendInOrder(ofRange, lookup, results))
-                    .toArray(CompletableFuture[]::new))
-            .exceptionally(e -> null);
-    if (marginMillis > 0 && !all.isDone()) {
-      long remaining = deadline.timeRemaining(TimeUnit.MILLISECONDS) - marginMillis;
-      all = all.completeOnTimeout(null, Math.max(0, remaining), TimeUnit.MILLISECONDS);
-    }
-    return all.thenRun(() -> parts.forEach(part -> write(part, results.get(part.part()), lookup)));
+  private synchronized boolean hasCounted(Part part) {
+    return counted.contains(part);
+  }
+
+  private long elapsedNanos() {
+    return System.nanoTime() - startNanos;
   }
 
   private void write(RangeBatch part, @Nullable PartResult result, boolean lookup) {
@@ -130,62 +119,116 @@ final class RecordRound {
     }
   }
 
-  /** Sends the one or two parts of a range. */
-  private CompletableFuture<Void> sendInOrder(
-      List<RangeBatch> parts, boolean lookup, Map<Part, PartResult> results) {
-    RangeBatch first = parts.get(0);
-    long sequence =
-        RequestIdentity.firstSequence(call.request().getSequence())
-            + (counted.contains(first.part().other()) ? 1 : 0);
-    ReceivedBatch batch = (lookup ? first.lookup() : first.batch()).withSequence(sequence);
-    return attempt(first, batch, Marks.isResent(call.request()))
-        .exceptionally(failure -> PartResult.unknown(Calls.toStatus(failure)))
-        .thenCompose(result -> {
-          List<RangeBatch> rest = new ArrayList<>(parts);
-          Part decided =
-              rest.remove(rest.size() > 1 && result.countedOtherThan(first) ? 1 : 0).part();
-          results.put(decided, result);
-          if (result.counts()) {
-            counted.add(decided);
-          } else if (!rest.isEmpty()) {
-            results.put(rest.remove(0).part(), result.skipNext());
-          }
-          return rest.isEmpty()
-              ? CompletableFuture.completedFuture(null)
-              : sendInOrder(rest, lookup, results);
-        });
-  }
-
-  private CompletableFuture<PartResult> attempt(
-      RangeBatch part, ReceivedBatch batch, boolean wasInDoubt) {
-    return router
-        .route(session, batch, call.sender())
-        .thenCompose(response -> settle(part, batch, response, wasInDoubt));
-  }
-
-  private CompletableFuture<PartResult> settle(
-      RangeBatch part, ReceivedBatch batch, RecordStreamResponse response, boolean wasInDoubt) {
-    boolean inDoubt = response.getOutcome() == Outcome.OUTCOME_IN_DOUBT;
+  /** Returns how long to wait before the next attempt; null if the response is final. */
+  private @Nullable Duration retryDelay(RecordStreamResponse response) {
+    if (!response.hasError()) {
+      return null;
+    }
     // The request is admitted, so a busy owner slows down this server's admissions instead.
-    boolean shed = response.hasError() && LoadShedding.isCauseOf(response.getError());
+    boolean shed = LoadShedding.isCauseOf(response.getError());
     if (shed) {
-      onBusyOwner.run();
+      services.onBusyOwner.run();
     }
-    long delayMillis = shed ? SHED_RETRY_MILLIS : RETRY_MILLIS;
+    Duration delay = shed ? SHED_RETRY_DELAY : RETRY_DELAY;
     boolean retryable =
-        inDoubt
+        response.getOutcome() == Outcome.OUTCOME_IN_DOUBT
             ? !session.isEmpty()
-            : response.getOutcome() == Outcome.OUTCOME_REFUSED
-                && (shed || RETRYABLE.contains(Errors.reasonOf(response.getError())));
-    if (retryable
-        && !call.sender().hasLeft()
-        && retryDeadline.timeRemaining(TimeUnit.MILLISECONDS) > delayMillis) {
-      CompletableFuture<Void> delay = new CompletableFuture<>();
-      // Completing a future cannot throw.
-      var _ = scheduler.schedule(() -> delay.complete(null), delayMillis, TimeUnit.MILLISECONDS);
-      return delay.thenCompose(elapsed -> attempt(part, batch, wasInDoubt || inDoubt));
+            : shed || RETRYABLE.contains(Errors.reasonOf(response.getError()));
+    boolean hasTime =
+        elapsedNanos() + delay.toNanos() < Math.min(allowedNanos, MAX_RETRY_TIME.toNanos());
+    return retryable && hasTime && !call.sender().hasLeft() ? delay : null;
+  }
+
+  /** Sends parts, and ends when each has its result or the time is up. */
+  private final class Exchange {
+    private final List<RangeBatch> parts;
+    private final boolean lookup;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** Written on the ranges' threads, under the lock of the round. */
+    private final Map<Part, PartResult> results = new HashMap<>();
+
+    Exchange(List<RangeBatch> parts, boolean lookup) {
+      this.parts = parts;
+      this.lookup = lookup;
     }
-    return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));
+
+    CompletableFuture<Void> start() {
+      if (parts.isEmpty()) {
+        return CompletableFuture.completedFuture(null);
+      }
+      DeadlineQueue.Timeout timeout =
+          services.timeouts.add(allowedNanos - elapsedNanos(), () -> ended.complete(null));
+      Map<Integer, List<RangeBatch>> byRange = new HashMap<>();
+      for (RangeBatch part : parts) {
+        byRange.computeIfAbsent(part.part().rangeId(), _ -> new ArrayList<>(2)).add(part);
+      }
+      byRange.values().forEach(this::sendFirst);
+      return ended.thenRun(() -> {
+        timeout.cancel();
+        synchronized (RecordRound.this) {
+          parts.forEach(part -> write(part, results.get(part.part()), lookup));
+        }
+      });
+    }
+
+    /** Sends the first of the one or two parts that a range has yet to decide. */
+    private void sendFirst(List<RangeBatch> ofRange) {
+      RangeBatch first = ofRange.getFirst();
+      long sequence =
+          RequestIdentity.firstSequence(call.request().getSequence())
+              + (hasCounted(first.part().other()) ? 1 : 0);
+      ReceivedBatch batch = (lookup ? first.lookup() : first.batch()).withSequence(sequence);
+      attempt(ofRange, batch, Marks.isResent(call.request()));
+    }
+
+    private void attempt(List<RangeBatch> ofRange, ReceivedBatch batch, boolean wasInDoubt) {
+      var _ =
+          services
+              .router
+              .route(session, batch, call.sender())
+              .thenAccept(response -> onResponse(ofRange, batch, response, wasInDoubt))
+              .exceptionally(bug -> {
+                decide(ofRange, PartResult.unknown(Calls.toStatus(bug)));
+                return null;
+              });
+    }
+
+    private void onResponse(
+        List<RangeBatch> ofRange,
+        ReceivedBatch batch,
+        RecordStreamResponse response,
+        boolean wasInDoubt) {
+      Duration delay = retryDelay(response);
+      if (delay == null) {
+        decide(ofRange, PartResult.of(ofRange.getFirst(), response, wasInDoubt));
+        return;
+      }
+      boolean inDoubt = wasInDoubt || response.getOutcome() == Outcome.OUTCOME_IN_DOUBT;
+      var _ =
+          services.scheduler.schedule(
+              () -> attempt(ofRange, batch, inDoubt), delay.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private void decide(List<RangeBatch> ofRange, PartResult result) {
+      boolean last;
+      synchronized (RecordRound.this) {
+        boolean other = ofRange.size() > 1 && result.countedOtherThan(ofRange.getFirst());
+        Part decided = ofRange.remove(other ? 1 : 0).part();
+        results.put(decided, result);
+        if (result.counts()) {
+          counted.add(decided);
+        } else if (!ofRange.isEmpty()) {
+          results.put(ofRange.removeFirst().part(), result.skipNext());
+        }
+        last = results.size() == parts.size();
+      }
+      if (last) {
+        ended.complete(null);
+      } else if (!ofRange.isEmpty()) {
+        sendFirst(ofRange);
+      }
+    }
   }
 
   /** Ranges store the sessions, so their derivation must not change. */
@@ -201,14 +244,13 @@ final class RecordRound {
                 .asBytes());
   }
 
-  /**
-   * How long before the deadline the response must be sent, so that the client learns the outcomes
-   * known by then; 0 if there is no deadline.
-   */
-  private static long responseMarginMillis(Deadline deadline) {
-    long remaining = deadline.timeRemaining(TimeUnit.MILLISECONDS);
-    return remaining >= NO_DEADLINE_MILLIS
-        ? 0
-        : Math.max(1, Math.min(remaining / 10, MAX_RESPONSE_MARGIN_MILLIS));
+  /** The response precedes the deadline, so that the client learns the outcomes known by then. */
+  private static long allowedNanos(@Nullable Deadline deadline) {
+    if (deadline == null) {
+      return Long.MAX_VALUE;
+    }
+    long remaining = deadline.timeRemaining(TimeUnit.NANOSECONDS);
+    return remaining
+        - Math.clamp(remaining / 10, MIN_RESPONSE_MARGIN.toNanos(), MAX_RESPONSE_MARGIN.toNanos());
   }
 }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.write;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.rpc.Status;
@@ -61,7 +62,7 @@ final class RowOutcomes {
     int rows = request.getIncrementsCount();
     boolean hasCounts =
         request.getReturnCounts()
-            || request.getIncrementsList().stream().anyMatch(Increment::hasLimited);
+            || Iterables.any(request.getIncrementsList(), Increment::hasLimited);
     counts =
         new ArrayList<>(Collections.nCopies(hasCounts ? rows : 0, RowCount.getDefaultInstance()));
     outcomes = new RowOutcome[rows];

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.stream.IntStream;
+import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -61,13 +61,14 @@ public final class RowRecorder {
 
   private final String clusterId;
   private final RangeTable table;
-  private final BatchRouter router;
+  private final RecordRound.Services services;
   private final UnchangedCounts unchanged;
   private final ShardMeters meters;
   private final NamespaceDirectory namespaces;
   private final InstantSource clock;
-  private final ScheduledExecutorService scheduler;
-  private final Runnable onBusyOwner;
+
+  /** A validator indexes the definition that it saw last. */
+  private final ThreadLocal<BatchValidator> validators;
 
   public RowRecorder(
       String clusterId,
@@ -78,16 +79,16 @@ public final class RowRecorder {
       NamespaceDirectory namespaces,
       InstantSource clock,
       ScheduledExecutorService scheduler,
+      DeadlineQueue timeouts,
       Runnable onBusyOwner) {
-    this.onBusyOwner = onBusyOwner;
     this.clusterId = clusterId;
     this.table = table;
-    this.router = router;
+    this.services = new RecordRound.Services(router, scheduler, timeouts, onBusyOwner);
     this.unchanged = new UnchangedCounts(counts, meters, call -> sendRounds(0, call));
     this.meters = meters;
     this.namespaces = namespaces;
     this.clock = clock;
-    this.scheduler = scheduler;
+    this.validators = ThreadLocal.withInitial(() -> new BatchValidator(table));
   }
 
   /** Records the rows of a request and reports their outcomes. */
@@ -162,9 +163,7 @@ public final class RowRecorder {
   private CompletableFuture<RowOutcomes> attempt(
       RecordRequest request, NamespaceDefinition namespace, Sender sender) {
     RecordCall call = RecordCall.of(request, namespace, sender, clock.millis());
-    if (request.getRequestId().isEmpty()
-        || IntStream.range(0, request.getIncrementsCount())
-            .allMatch(call.conversion()::readsQuota)) {
+    if (request.getRequestId().isEmpty() || call.conversion().onlyReadsQuotas()) {
       // No earlier attempt can have given them another outcome.
       call.conversion().empty().forEach(index -> call.outcomes().count(index, false));
     }
@@ -180,7 +179,7 @@ public final class RowRecorder {
     // Only a rejection leaves rows without an outcome, so each round has fewer.
     return call.outcomes().areAllKnown()
         ? CompletableFuture.completedFuture(null)
-        : new RecordRound(router, scheduler, onBusyOwner, call, round)
+        : new RecordRound(services, call, round)
             .send(RowBatches.of(call, table, clock.millis()))
             .thenCompose(done -> sendRounds(round + 1, call));
   }
@@ -188,7 +187,7 @@ public final class RowRecorder {
   private CompletableFuture<Void> sendIfValid(RecordCall call) {
     long now = clock.millis();
     List<RangeBatch> parts = RowBatches.of(call, table, now);
-    BatchValidator validator = new BatchValidator(table);
+    BatchValidator validator = validators.get();
     BatchColumns columns = new BatchColumns();
     Map<RowBatches.Part, BatchViolation> violations = new HashMap<>();
     for (RangeBatch part : parts) {
@@ -198,11 +197,12 @@ public final class RowRecorder {
         violations.put(part.part(), violation);
       }
     }
-    RecordRound round = new RecordRound(router, scheduler, onBusyOwner, call, 0);
+    RecordRound round = new RecordRound(services, call, 0);
+    if (violations.isEmpty()) {
+      return round.send(parts);
+    }
     CompletableFuture<List<RangeBatch>> uncounted =
-        !violations.isEmpty() && call.fingerprint() != 0
-            ? round.lookUp(parts)
-            : CompletableFuture.completedFuture(parts);
+        call.fingerprint() != 0 ? round.lookUp(parts) : CompletableFuture.completedFuture(parts);
     return uncounted.thenCompose(rest ->
         rejectInvalid(rest, violations, call)
             ? CompletableFuture.completedFuture(null)
@@ -210,6 +210,9 @@ public final class RowRecorder {
   }
 
   private static Set<String> metrics(RecordRequest request) {
+    if (request.getIncrementsCount() == 1) {
+      return Conversion.metrics(request.getIncrements(0));
+    }
     Set<String> metrics = new HashSet<>();
     request.getIncrementsList().forEach(increment -> metrics.addAll(Conversion.metrics(increment)));
     return metrics;

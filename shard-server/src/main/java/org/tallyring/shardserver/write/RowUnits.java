@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.write;
 
-import com.google.common.collect.Maps;
 import com.google.common.primitives.Booleans;
 import com.google.rpc.Status;
 import java.math.BigDecimal;
@@ -15,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.recording.Marks;
@@ -40,7 +40,6 @@ import org.tallyring.topology.name.KeyRules;
 final class RowUnits {
 
   private final RecordRequest request;
-  private final Map<String, MetricDefinition> metrics;
   private final NamespaceDefinition namespace;
   private final OptionalLong nowMillis;
   private final Set<Integer> empty = new HashSet<>();
@@ -59,7 +58,6 @@ final class RowUnits {
     this.request = request;
     this.namespace = namespace;
     this.nowMillis = nowMillis;
-    metrics = Maps.uniqueIndex(namespace.getMetricsList(), MetricDefinition::getName);
   }
 
   /**
@@ -124,11 +122,15 @@ final class RowUnits {
                 valid ? Sampling.PRODUCT_RULE : Sampling.WEIGHT_RULE));
   }
 
+  private @Nullable MetricDefinition metric(String name) {
+    return Namespaces.metric(namespace, name).orElse(null);
+  }
+
   private Increment.Builder invalid(Increment increment) {
     // The range's rejection names this metric, and a retry reports that rejection.
     Optional<String> missing =
         increment.getAmountsMap().keySet().stream()
-            .filter(name -> !metrics.containsKey(name))
+            .filter(name -> metric(name) == null)
             .findFirst();
     return increment.toBuilder()
         .setMetric(missing.orElse(increment.getMetric()))
@@ -142,7 +144,7 @@ final class RowUnits {
   /** Returns null if the increment needs no change. */
   private Increment.@Nullable Builder convert(int row, Increment increment)
       throws InvalidIncrement {
-    MetricDefinition metric = metrics.get(increment.getMetric());
+    MetricDefinition metric = metric(increment.getMetric());
     if (metric == null && increment.getAmountsCount() == 0) {
       // The owner may know the metric by now, and would take the delta for minor units.
       return invalid(increment);
@@ -266,10 +268,11 @@ final class RowUnits {
     Increment.Builder converted = increment.toBuilder();
     boolean adds = false;
     for (Map.Entry<String, Amount> amount : new TreeMap<>(increment.getAmountsMap()).entrySet()) {
-      MetricDefinition metric = metrics.get(amount.getKey());
+      MetricDefinition metric = metric(amount.getKey());
       if (metric == null) {
         throw new InvalidIncrement(
-            Errors.toProto(MetricErrors.notFound(amount.getKey(), metrics.values().stream())));
+            Errors.toProto(
+                MetricErrors.notFound(amount.getKey(), namespace.getMetricsList().stream())));
       }
       long units = minorUnits(row, "amounts." + metric.getName(), amount.getValue(), metric);
       if (metric.hasDistinct()

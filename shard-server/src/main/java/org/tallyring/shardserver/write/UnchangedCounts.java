@@ -48,6 +48,9 @@ record UnchangedCounts(
 
   /** Reads one metric at a time, because the outcomes are not thread-safe. */
   CompletableFuture<Void> addTo(RecordCall call) {
+    if (call.conversion().empty().isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
     CompletableFuture<Void> done = addQuotas(call);
     if (!call.request().getReturnCounts() || Marks.isBlind(call.request())) {
       return done;

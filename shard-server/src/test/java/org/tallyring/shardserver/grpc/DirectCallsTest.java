@@ -16,12 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.call.DeadlineQueue;
+import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
@@ -33,6 +36,7 @@ import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.write.WriteQueue;
 
 final class DirectCallsTest {
 
@@ -156,8 +160,7 @@ final class DirectCallsTest {
   @Test
   void writesThatWaitForAThreadAreBounded() {
     List<Runnable> tasks = new ArrayList<>();
-    var writes =
-        new DirectCalls(1, tasks::add).write((request, until) -> new CompletableFuture<>());
+    var writes = writesOn(tasks::add);
     RecordRequest click = clicks(1, 1).build();
     writes.start(click, deadline, () -> true).cancel(false);
 
@@ -171,15 +174,21 @@ final class DirectCallsTest {
         .isNotDone();
   }
 
+  private static DirectMethods.Handler<RecordRequest, RecordResponse> writesOn(Executor executor) {
+    return DirectCalls.write(
+        new WriteQueue(
+            (request, sender) -> new CompletableFuture<>(),
+            1,
+            executor,
+            new DeadlineQueue((task, delay) -> {}, () -> 0)));
+  }
+
   @Test
   void aClosedShardIsUnavailable() {
     var writes =
-        new DirectCalls(
-                1,
-                task -> {
-                  throw new RejectedExecutionException();
-                })
-            .write((request, until) -> new CompletableFuture<>());
+        writesOn(task -> {
+          throw new RejectedExecutionException();
+        });
     for (int count : List.of(1, 100)) {
       assertThat(
               Errors.reasonOf(

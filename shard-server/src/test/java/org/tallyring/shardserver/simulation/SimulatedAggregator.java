@@ -75,7 +75,7 @@ final class SimulatedAggregator implements Cluster, EventLoop {
                             return response;
                           }));
             });
-    calls.addInProcessShard(id, new InProcessShard(methods, this, () -> this));
+    calls.addInProcessShard(id, new InProcessShard(methods, () -> true, this, () -> this));
   }
 
   /** The topology comes straight from ZooKeeper, instead of through a shard. */

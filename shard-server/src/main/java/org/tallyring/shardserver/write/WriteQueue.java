@@ -1,0 +1,157 @@
+package org.tallyring.shardserver.write;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.call.DeadlineQueue;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.shardserver.admission.BatchResponses;
+import org.tallyring.shardserver.admission.Sender;
+import org.tallyring.shardserver.loop.Loop;
+
+/**
+ * Starts the small unary writes of a shard in <em>groups</em>. A group shares one message to each
+ * owner and one journal write there, which cost far more than a write does. So a write leaves at
+ * once if no group is in flight, and otherwise when that group has ended. Groups grow with the
+ * load, and a lone caller never waits. Thread-safe.
+ *
+ * <p>The caller's thread only queues a write, because a standalone's append can block on a stalled
+ * disk.
+ */
+public final class WriteQueue {
+
+  /** A larger request pays for its own messages, and would hold up the others. */
+  private static final int MAX_SMALL_INCREMENTS = 20;
+
+  /** The longest that a slow range, or a distant owner, delays the next group. */
+  static final Duration MAX_WAIT = Duration.ofMillis(Long.getLong("x.wait", 20));
+
+  private record Write(
+      RecordRequest request, Sender sender, CompletableFuture<RecordResponse> response) {}
+
+  private final BiFunction<RecordRequest, Sender, CompletableFuture<RecordResponse>> recorder;
+  private final Executor executor;
+  private final Executor serial;
+  private final DeadlineQueue timeouts;
+
+  /** A write stays queued after its caller has left, so the limit on calls does not bound it. */
+  private final int maxWaiting;
+
+  @GuardedBy("this")
+  private List<Write> waiting = new ArrayList<>();
+
+  /** The group that the waiting writes wait for; null if there is none. */
+  @GuardedBy("this")
+  private @Nullable Group current;
+
+  public WriteQueue(
+      BiFunction<RecordRequest, Sender, CompletableFuture<RecordResponse>> recorder,
+      int maxWaiting,
+      Executor executor,
+      DeadlineQueue timeouts) {
+    this.recorder = recorder;
+    this.maxWaiting = maxWaiting;
+    this.executor = executor;
+    this.timeouts = timeouts;
+    serial = MoreExecutors.newSequentialExecutor(executor);
+  }
+
+  /**
+   * Records a request.
+   *
+   * @throws RejectedExecutionException if the shard has stopped
+   */
+  public CompletableFuture<RecordResponse> record(RecordRequest request, Sender sender) {
+    if (request.getIncrementsCount() > MAX_SMALL_INCREMENTS) {
+      return CompletableFuture.supplyAsync(() -> recorder.apply(request, sender), executor)
+          .thenCompose(Function.identity());
+    }
+    Write write = new Write(request, sender, new CompletableFuture<>());
+    synchronized (this) {
+      if (waiting.size() >= maxWaiting) {
+        throw Errors.fromProto(BatchResponses.overloaded().getError());
+      }
+      if (current == null) {
+        startGroup();
+      }
+      waiting.add(write);
+    }
+    return write.response;
+  }
+
+  @GuardedBy("this")
+  private void startGroup() {
+    Group next = new Group();
+    serial.execute(next::start);
+    current = next;
+  }
+
+  private synchronized List<Write> takeWaiting() {
+    List<Write> taken = waiting;
+    waiting = new ArrayList<>();
+    return taken;
+  }
+
+  private synchronized void onEnd(Group group) {
+    if (current == group) {
+      current = null;
+      try {
+        if (!waiting.isEmpty()) {
+          startGroup();
+        }
+      } catch (RejectedExecutionException stopped) {
+        takeWaiting().forEach(write -> write.response.completeExceptionally(stopped));
+      }
+    }
+  }
+
+  private final class Group {
+    private final AtomicInteger open = new AtomicInteger();
+
+    /** Takes its writes only now, so that those that arrive while the thread wakes up join it. */
+    void start() {
+      List<Write> writes = takeWaiting();
+      open.set(writes.size());
+      DeadlineQueue.Timeout overdue = timeouts.add(MAX_WAIT.toNanos(), () -> onEnd(this));
+      int bytes = 0;
+      for (Write write : writes) {
+        bytes += write.request.getSerializedSize();
+      }
+      Loop.together(bytes, () -> writes.forEach(write -> start(write, overdue)));
+      if (Boolean.getBoolean("x.nowait")) {
+        onEnd(this);
+      }
+    }
+
+    private void start(Write write, DeadlineQueue.Timeout overdue) {
+      var _ =
+          CompletableFuture.completedFuture(write.request)
+              .thenCompose(request -> recorder.apply(request, write.sender))
+              .whenComplete((response, failure) -> {
+                if (open.decrementAndGet() == 0) {
+                  overdue.cancel();
+                  onEnd(this);
+                }
+                // The responses of one turn wake their event loop once.
+                Loop.atEndOfTurn(() -> {
+                  if (failure == null) {
+                    write.response.complete(response);
+                  } else {
+                    write.response.completeExceptionally(failure);
+                  }
+                });
+              });
+    }
+  }
+}
