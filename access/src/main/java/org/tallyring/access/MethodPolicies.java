@@ -43,6 +43,10 @@ public final class MethodPolicies {
   static {
     put(CounterServiceGrpc.getRecordMethod(), INGEST.queuedAs(CallClass.BATCH));
     put(CounterServiceGrpc.getRecordStreamMethod(), INGEST.lasting(Lifetime.ENDLESS));
+    // An attribute changes the results of all time, which a blind writer must not do.
+    put(
+        CounterServiceGrpc.getSetAttributesMethod(),
+        MethodPolicy.of(RequiredPermission.of(Role.WRITE)).queuedAs(CallClass.BATCH));
     put(CounterServiceGrpc.getGetCountsMethod(), READ.queuedAs(CallClass.SINGLE).runOnEventLoop());
     put(CounterServiceGrpc.getGetSeriesMethod(), READ.queuedAs(CallClass.RANK));
     // A producer that imports a log needs its resume position.

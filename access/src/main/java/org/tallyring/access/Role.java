@@ -10,7 +10,10 @@ public enum Role {
   READ,
   /** Record increments as blind writes, which reveal no count. */
   INGEST,
-  /** Record increments, also with quotas and returned counts. Includes {@link #INGEST}. */
+  /**
+   * Record increments, also with quotas and returned counts, and set attributes. Includes {@link
+   * #INGEST}.
+   */
   WRITE,
   /** Change and delete definitions and data. Includes {@link #READ} and {@link #WRITE}. */
   ADMIN,

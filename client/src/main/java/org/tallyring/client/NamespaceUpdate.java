@@ -1,6 +1,7 @@
 package org.tallyring.client;
 
 import java.time.Duration;
+import java.util.List;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Retention;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
@@ -57,6 +58,11 @@ public final class NamespaceUpdate {
   /** Deletes keys that are idle for this long: at least a day, or zero for never. */
   public NamespaceUpdate keyTtl(Duration ttl) {
     return new NamespaceUpdate(request.toBuilder().setKeyTtlMillis(ttl.toMillis()));
+  }
+
+  /** Declares attributes of keys, at most 16 in all. Those that are already declared stay. */
+  public NamespaceUpdate attributes(String... names) {
+    return new NamespaceUpdate(request.toBuilder().addAllAttributes(List.of(names)));
   }
 
   UpdateNamespaceRequest toProto() {

@@ -76,9 +76,9 @@ public final class Query {
 
   /**
    * Adds filters, which must all hold: {@code country!=DE}, {@code country in (DE,FR)}, {@code
-   * purchases>=10}, or with a comparison {@code compared.purchases>0}. A metric with a minimum, a
-   * {@code last} metric, and any metric in {@code sales@all>0} have their level at the end of the
-   * time. For a value from user input, use {@link #whereIn}.
+   * category under home}, {@code purchases>=10}, or with a comparison {@code compared.purchases>0}.
+   * A metric with a minimum, a {@code last} metric, and any metric in {@code sales@all>0} have
+   * their level at the end of the time. For a value from user input, use {@link #whereIn}.
    */
   public Query where(String... filters) {
     QueryRequest.Builder next = request.toBuilder();
@@ -88,15 +88,42 @@ public final class Query {
     return with(next);
   }
 
-  /** Adds the filter that a label has one of these values, which are not parsed. */
+  /** Adds the filter that a label or an attribute has one of these values, which are not parsed. */
   public Query whereIn(String label, String... values) {
+    return where(label, Filter.Operator.OPERATOR_IN, values);
+  }
+
+  /** Adds the filter that an attribute is one of these paths, or below one. They are not parsed. */
+  public Query whereUnder(String attribute, String... paths) {
+    return where(attribute, Filter.Operator.OPERATOR_UNDER, paths);
+  }
+
+  private Query where(String name, Filter.Operator operator, String[] values) {
     return with(
         request.toBuilder()
             .addWhere(
                 Filter.newBuilder()
-                    .setName(label)
-                    .setOperator(Filter.Operator.OPERATOR_IN)
+                    .setName(name)
+                    .setOperator(operator)
                     .addAllValues(List.of(values))));
+  }
+
+  /** Adds attributes to each row of a key, or to the total of a single key. */
+  public Query show(String... attributes) {
+    return with(request.toBuilder().addAllShow(List.of(attributes)));
+  }
+
+  /**
+   * With {@link #ranksOf} or {@link #rankOf}, also ranks each key within its values of an
+   * attribute.
+   */
+  public Query within(String attribute) {
+    return with(request.toBuilder().setWithin(attribute));
+  }
+
+  /** With {@link #within}, also ranks each key within the ancestors of its values. */
+  public Query allLevels() {
+    return with(request.toBuilder().setAllLevels(true));
   }
 
   /** Does not apply label filters to included metrics and count conditions. */
@@ -150,7 +177,10 @@ public final class Query {
     return keys.stream().map(Arguments::key).toList();
   }
 
-  /** Groups by at most one label, and by {@code hour_of_day} or {@code weekday}. */
+  /**
+   * Groups by labels, by attributes, and by {@code hour_of_day} or {@code weekday}. {@code
+   * category:2} groups by the first two levels of an attribute's paths.
+   */
   public Query by(String... dimensions) {
     return with(request.toBuilder().clearBy().addAllBy(List.of(dimensions)));
   }

@@ -1,6 +1,7 @@
 package org.tallyring.client;
 
 import java.util.Optional;
+import org.tallyring.proto.criterion.QueryEcho;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -29,6 +30,6 @@ final class QueryCalls {
   }
 
   private QueryResult result(QueryResponse response) {
-    return new QueryResult(response, request.getIncludeList());
+    return new QueryResult(QueryEcho.checked(request, response), request.getIncludeList());
   }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
@@ -243,6 +244,24 @@ public final class QueryResult {
     /** The same row in the compared time; empty if there is none or it has expired. */
     public Optional<Row> compared() {
       return row.hasCompared() ? Optional.of(new Row(row.getCompared(), result)) : Optional.empty();
+    }
+
+    /**
+     * The values of those attributes of {@link Query#show} that the key has. A string is a list of
+     * one.
+     */
+    public Map<String, List<String>> attributes() {
+      Map<String, List<String>> values = new TreeMap<>();
+      row.getAttributesMap()
+          .forEach((name, value) -> values.put(name, List.copyOf(value.getValuesList())));
+      return Collections.unmodifiableMap(values);
+    }
+
+    /** The ranks of {@link Query#within}. Each value precedes its ancestors. */
+    public List<Badge> within() {
+      return row.getWithinList().stream()
+          .map(rank -> new Badge(rank.getValue(), rank.getRank(), rank.getTotal()))
+          .toList();
     }
 
     /** The rows of the next dimension. */

@@ -197,6 +197,23 @@ public final class TallyringClient implements AutoCloseable {
     runtime.flush(recorder);
   }
 
+  /** See {@link #setAttributes(Iterable)}. */
+  public AttributesResult setAttributes(Attributes... updates) {
+    return setAttributes(List.of(updates));
+  }
+
+  /**
+   * Sets attributes of keys, in order, and blocks until they are durable. It sends up to 10,000
+   * updates per request, and retries each request until the deadline. Repeating the call is safe.
+   *
+   * @throws TallyringException if an attribute is not declared or a value is invalid
+   *     (BAD_ATTRIBUTE), which rejects its whole request; if there is no room for a key or a value;
+   *     or if no response arrives before the deadline. Earlier requests have applied
+   */
+  public AttributesResult setAttributes(Iterable<Attributes> updates) {
+    return AttributeCalls.set(reader, updates);
+  }
+
   /** The cumulative outcomes of this client's increments. */
   public RecordTotals totals() {
     return recorder.totals();

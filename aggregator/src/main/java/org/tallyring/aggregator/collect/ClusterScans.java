@@ -251,12 +251,18 @@ public final class ClusterScans {
     }
 
     ClusterScans.Result merge(FanOut.Result<ScanResponse> found) {
-      if (Levels.needsCurrentShards(request.getPlan())
+      boolean ofAttributes =
+          org.tallyring.query.scan.Scan.usesAttributes(request.getPlan())
+              || request.getRows().hasWithin()
+              || request.getPlan().getShownCount() > 0;
+      if ((ofAttributes || Levels.needsCurrentShards(request.getPlan()))
           && !found.responses().stream().allMatch(ScanResponse::getKnowsLevels)) {
         throw Errors.of(
             Status.Code.FAILED_PRECONDITION,
             ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
-            "a shard is too old for the level of a metric in a series or a trend. Finish the upgrade");
+            "a shard is too old for "
+                + (ofAttributes ? "attributes" : "the level of a metric in a series or a trend")
+                + ". Finish the upgrade");
       }
       ScanMerge merge = new ScanMerge(request);
       found.responses().forEach(merge::add);

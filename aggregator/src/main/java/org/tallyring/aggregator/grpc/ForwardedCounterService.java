@@ -44,6 +44,15 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
         .add(
             CounterServiceGrpc.getRecordMethod(),
             (call, request) -> writes.record(request, call.timeout()))
+        .add(
+            CounterServiceGrpc.getSetAttributesMethod(),
+            (call, request) ->
+                calls.toAny(
+                    CounterServiceGrpc.getSetAttributesMethod(),
+                    request,
+                    call.timeout(),
+                    Retry.SAFE,
+                    calls.ownAddress()))
         .add(CounterServiceGrpc.getGetCountsMethod(), this::counts)
         .add(CounterServiceGrpc.getGetSeriesMethod(), this::series)
         .add(CounterServiceGrpc.getGetSourcePositionsMethod(), this::sourcePositions);

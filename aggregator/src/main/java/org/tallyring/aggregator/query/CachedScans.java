@@ -15,6 +15,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.RankingKey;
@@ -100,18 +101,21 @@ final class CachedScans {
     boolean cached =
         !RequestChecks.isPaged(plan.request())
             && !RequestChecks.hasRanks(plan.request())
-            && plan.request().getKeysCount() == 0;
+            && plan.request().getKeysCount() == 0
+            && request.getPlan().getShownCount() == 0;
+    // Many such queries share one maintained ranking, which they must not refresh one by one.
+    boolean ofSharedView = Scan.filtersMaintainable(request.getPlan());
     ScanRequest built =
         request
             .setNamespace(namespace.getName())
             .setNamespaceUid(namespace.getUid())
             .setMetricsRevision(Namespaces.metricsRevision(namespace))
-            .setReuse(!cached)
+            .setReuse(!cached || ofSharedView)
             .build();
     Duration lifetime =
         settled
             ? FINAL_LIFETIME
-            : built.getPlan().getRankKeys() ? RANKING_LIFETIME : GROUPS_LIFETIME;
+            : built.getPlan().getRankKeys() && !ofSharedView ? RANKING_LIFETIME : GROUPS_LIFETIME;
     if (endMillis > nowMillis && OpenWindowPlan.isPlain(plan) && !isCollected(plan)) {
       // The scan replaces a collection, and must be as fresh.
       lifetime = GROUPS_LIFETIME;

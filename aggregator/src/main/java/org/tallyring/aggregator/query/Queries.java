@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -53,6 +54,13 @@ public final class Queries {
 
   /** Maximum attempts to plan a query with the definition that the shards have. */
   private static final int MAX_PLANS = 4;
+
+  /** The errors that a newer definition than the cached one may avoid. */
+  private static final Set<ErrorReason> UNKNOWN_NAME =
+      Set.of(
+          ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
+          ErrorReason.ERROR_REASON_BAD_LABEL,
+          ErrorReason.ERROR_REASON_BAD_ATTRIBUTE);
 
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -273,7 +281,7 @@ public final class Queries {
           try {
             return CompletableFuture.completedFuture(QueryValidator.validate(request, namespace));
           } catch (StatusRuntimeException invalid) {
-            if (Errors.reasonOf(invalid) != ErrorReason.ERROR_REASON_METRIC_NOT_FOUND) {
+            if (!UNKNOWN_NAME.contains(Errors.reasonOf(invalid))) {
               throw invalid;
             }
             return namespaces

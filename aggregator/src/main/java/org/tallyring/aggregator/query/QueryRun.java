@@ -8,6 +8,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.tallyring.aggregator.query.RankingPages.Page;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.RowSelection;
@@ -99,6 +100,10 @@ final class QueryRun {
   }
 
   CompletableFuture<QueryResponse> response(Timeline timeline, TimedScan time) {
+    return counts(timeline, time).thenCompose(new KeyDetails(plan, scans)::withShown);
+  }
+
+  private CompletableFuture<QueryResponse> counts(Timeline timeline, TimedScan time) {
     if (plan.request().hasTrend()) {
       return new QueryRun(
               plan.scoredBy(time.scan().getScoring()),
@@ -136,22 +141,35 @@ final class QueryRun {
     if (plan.request().getTopOverall() && plan.scan().getRankKeys() && !plan.isOneRanking()) {
       return new OverallTop(plan, scans).response(time);
     }
-    boolean ofRanks = RequestChecks.hasRanks(plan.request());
+    if (!RequestChecks.hasRanks(plan.request())) {
+      CompletableFuture<Page> top = new RankingPages(plan, scans, cursor).top(time);
+      return tree(
+          top,
+          time,
+          earlier -> new EarlierRanks(plan, scans).of(earlier, top.thenApply(Page::result)));
+    }
+    RankLookup ranks = new RankLookup(plan, scans);
+    CompletableFuture<ScanResponse> values = ranks.values(time);
+    CompletableFuture<QueryResponse> response =
+        tree(
+            ranks
+                .in(time, values, plan.request().getNeighbors())
+                .thenApply(result -> new Page(result, cursor)),
+            time,
+            earlier -> ranks.in(earlier, ranks.values(earlier), 0));
+    return new KeyDetails(plan, scans).withBadges(response, time, values);
+  }
+
+  private CompletableFuture<QueryResponse> tree(
+      CompletableFuture<Page> present,
+      TimedScan time,
+      Function<TimedScan, CompletableFuture<PeriodResult>> before) {
     TimedScan earlier = time.earlier();
-    CompletableFuture<Page> present =
-        !ofRanks
-            ? new RankingPages(plan, scans, cursor).top(time)
-            : new RankLookup(plan, scans)
-                .in(time, plan.request().getNeighbors())
-                .thenApply(result -> new Page(result, cursor));
     if (earlier == null) {
       return present.thenApply(page -> ResultTree.build(plan, page.result(), null, page.cursor()));
     }
-    CompletableFuture<PeriodResult> before =
-        !ofRanks
-            ? new EarlierRanks(plan, scans).of(earlier, present.thenApply(Page::result))
-            : new RankLookup(plan, scans).in(earlier, 0);
     return present.thenCombine(
-        before, (page, compared) -> ResultTree.build(plan, page.result(), compared, page.cursor()));
+        before.apply(earlier),
+        (page, compared) -> ResultTree.build(plan, page.result(), compared, page.cursor()));
   }
 }

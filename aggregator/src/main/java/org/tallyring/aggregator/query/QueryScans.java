@@ -1,19 +1,24 @@
 package org.tallyring.aggregator.query;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.AttributedKey;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.DirectLookups;
@@ -22,6 +27,7 @@ import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.PeriodResult;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.query.scan.ScanLimits;
 
 /** Runs the scans of one query, which its pages, ranks and comparisons are made of. */
@@ -40,8 +46,11 @@ record QueryScans(
   CompletableFuture<ClusterScans.Result> scan(TimedScan time, ScanRequest.Builder request) {
     ScanLimits.checkZeros(
         request, cache.rangeCount(), RequestChecks.isCompared(plan.request()) ? 2 : 1);
-    // New keys change the zeros of a final window too.
-    long endMillis = time.scan().getZeros() ? Long.MAX_VALUE : time.endMillis();
+    // New keys change the zeros of a final window too, and attributes apply to all time.
+    long endMillis =
+        time.scan().getZeros() || Scan.usesAttributes(request.getPlan())
+            ? Long.MAX_VALUE
+            : time.endMillis();
     return cache.run(plan, request, endMillis, nowMillis, abandoned);
   }
 
@@ -92,6 +101,40 @@ record QueryScans(
           }
           return found.response();
         });
+  }
+
+  /** Reads the present attributes of those keys that exist. */
+  CompletableFuture<List<AttributedKey>> attributes(
+      Collection<ByteString> keys, List<String> names) {
+    CompletableFuture<List<AttributedKey>> all =
+        CompletableFuture.completedFuture(new ArrayList<>());
+    ScanLimits limits = new ScanLimits();
+    // One part at a time bounds the messages, and the work on each range's writer.
+    for (List<ByteString> part : Iterables.partition(keys, Limits.RANKED_KEYS)) {
+      ScanPlan.Builder lookup =
+          Extent.scan(List.of(plan.metric().getName())).toBuilder()
+              .setKind(ScanPlan.Kind.KIND_ATTRIBUTES)
+              .addAllKeys(part)
+              .addAllShown(names);
+      all =
+          all.thenCompose(found ->
+              cache
+                  .run(
+                      plan,
+                      ScanRequest.newBuilder().setPlan(lookup),
+                      Long.MAX_VALUE,
+                      nowMillis,
+                      abandoned)
+                  .thenApply(result -> {
+                    if (!result.isComplete()) {
+                      throw DirectLookups.noOwner();
+                    }
+                    result.response().getAttributedKeysList().forEach(limits::add);
+                    found.addAll(result.response().getAttributedKeysList());
+                    return found;
+                  }));
+    }
+    return all;
   }
 
   CompletableFuture<ClusterScans.Result> positions(

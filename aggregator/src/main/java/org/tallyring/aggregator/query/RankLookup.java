@@ -30,17 +30,9 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
    * The ranges of the keys return their values, and then every range counts the keys that rank
    * before each. So any number of ranked keys takes two rounds.
    */
-  CompletableFuture<PeriodResult> in(TimedScan time, int neighbors) {
-    Set<ByteString> allowed = Set.copyOf(time.scan().getKeysList());
-    List<ByteString> keys =
-        RequestChecks.rankedKeys(plan.request()).stream()
-            .distinct()
-            .filter(key -> allowed.isEmpty() || allowed.contains(key))
-            .toList();
-    CompletableFuture<ScanResponse> values =
-        keys.isEmpty()
-            ? CompletableFuture.completedFuture(ScanResponse.getDefaultInstance())
-            : scans.lookUp(time, keys);
+  CompletableFuture<PeriodResult> in(
+      TimedScan time, CompletableFuture<ScanResponse> values, int neighbors) {
+    List<ByteString> keys = keys(time);
     return values.thenCompose(lookup ->
         locate(time, lookup, neighbors)
             .thenCombine(
@@ -52,6 +44,22 @@ record RankLookup(QueryPlan plan, QueryScans scans) {
                         KeyRows.concat(
                             KeyRows.located(plan, located.probes(), located.positions().response()),
                             unranked))));
+  }
+
+  /** The first round, which returns the rows of the keys. */
+  CompletableFuture<ScanResponse> values(TimedScan time) {
+    List<ByteString> keys = keys(time);
+    return keys.isEmpty()
+        ? CompletableFuture.completedFuture(ScanResponse.getDefaultInstance())
+        : scans.lookUp(time, keys);
+  }
+
+  private List<ByteString> keys(TimedScan time) {
+    Set<ByteString> allowed = Set.copyOf(time.scan().getKeysList());
+    return RequestChecks.rankedKeys(plan.request()).stream()
+        .distinct()
+        .filter(key -> allowed.isEmpty() || allowed.contains(key))
+        .toList();
   }
 
   private record Located(List<Probe> probes, ClusterScans.Result positions) {}

@@ -14,6 +14,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.limit.Limits;
@@ -24,12 +25,17 @@ import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PeriodResult;
+import org.tallyring.query.result.TopValues;
+import org.tallyring.query.scan.ScanLimits;
 
 /**
  * Reads the top keys or label values of a query, or the page of them that its cursor or offset
  * selects.
  */
 record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
+
+  /** Enough for about 25 million values. */
+  private static final int MAX_VALUE_PARTS = 256;
 
   /** A period's result, and the cursor that continues it. */
   record Page(PeriodResult result, PageCursor cursor) {}
@@ -55,8 +61,8 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                   ? k
                   : k <= 10 ? 10 : k <= 100 ? 100 : Math.max(k, Limits.RANKED_KEYS));
     }
-    return scans
-        .scan(time, request)
+    CompletableFuture<ClusterScans.Result> whole = scans.scan(time, request);
+    return (TopValues.suffice(plan) ? orInParts(whole, time, 4) : whole)
         .thenApply(found ->
             new Page(
                 scans.result(
@@ -64,6 +70,38 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
                     found,
                     KeyRows.top(plan, found.response(), plan.k(), PageCursor.getDefaultInstance())),
                 cursor));
+  }
+
+  /** If an attribute has more values than a scan may return, scans one part of them at a time. */
+  private CompletableFuture<ClusterScans.Result> orInParts(
+      CompletableFuture<ClusterScans.Result> attempt, TimedScan time, int parts) {
+    return attempt.exceptionallyCompose(failure -> {
+      if (!ScanLimits.hasTooManyGroups(failure) || parts > MAX_VALUE_PARTS) {
+        return CompletableFuture.failedFuture(failure);
+      }
+      CompletableFuture<ClusterScans.Result> top = scanPart(time, 0, parts);
+      for (int part = 1; part < parts; part++) {
+        int next = part;
+        top =
+            top.thenCompose(earlier ->
+                scanPart(time, next, parts)
+                    .thenApply(found ->
+                        new ClusterScans.Result(
+                            TopValues.add(plan, time, earlier.response(), found.response()),
+                            found.rangesTotal(),
+                            0)));
+      }
+      return orInParts(top, time, 4 * parts);
+    });
+  }
+
+  private CompletableFuture<ClusterScans.Result> scanPart(TimedScan time, int part, int parts) {
+    ScanPlan.Builder scan = time.scan().toBuilder().setValueParts(parts).setValuePart(part);
+    return scans
+        .scan(time, ScanRequest.newBuilder().setPlan(scan))
+        .thenApply(found ->
+            new ClusterScans.Result(
+                TopValues.top(plan, time, found.response()), found.rangesTotal(), 0));
   }
 
   /**

@@ -58,6 +58,9 @@ final class DefinitionDocument {
       document.put("time_zone", namespace.getTimeZone().getName());
     }
     NamespaceFields.format(namespace).forEach(document::put);
+    if (namespace.getAttributesCount() > 0) {
+      namespace.getAttributesList().forEach(document.putArray("attributes")::add);
+    }
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       if (limit.isSet(namespace.getLimits())) {
         document.put(limit.text(), limit.of(namespace.getLimits()));

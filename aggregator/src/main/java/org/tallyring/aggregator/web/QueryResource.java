@@ -72,7 +72,7 @@ final class QueryResource {
     routes.add(METRIC + "/anomalies", query, http -> run(http, QueryForm.ANOMALIES));
     routes.add(METRIC + "/cohorts", query, http -> run(http, QueryForm.COHORTS));
     routes.add(METRIC + "/counts/{key}", count, http -> keyed(http, QueryForm.COUNT));
-    routes.add(METRIC + "/counts", count, http -> keyed(PathKey.fromQuery(http), QueryForm.COUNT));
+    routes.add(METRIC + "/counts", count, this::countOfParameter);
     routes.add(METRIC + "/ranks/{key}", rank, http -> keyed(http, QueryForm.RANK));
     routes.add(METRIC + "/ranks", rank, this::rankOfParameter);
     routes.add(METRIC + "/series/{key}", query, http -> keyed(http, QueryForm.SERIES));
@@ -131,6 +131,13 @@ final class QueryResource {
         QueryForm.TOP
             .parse(parameters.all(), ByteString.EMPTY)
             .setNamespace(parameters.text("namespace", "")));
+  }
+
+  /** The count of each key in the parameter {@code key}. */
+  private CompletableFuture<RestResponse> countOfParameter(RestRequest http) {
+    return PathKey.isRepeated(http)
+        ? run(http, QueryForm.COUNT, List.of("key"))
+        : keyed(PathKey.fromQuery(http), QueryForm.COUNT);
   }
 
   /** The rank of each key in the parameter {@code key}, or of the label value in {@code value}. */

@@ -11,6 +11,7 @@ import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.aggregator.web.http.Routes;
+import org.tallyring.aggregator.web.ingest.AttributesResource;
 import org.tallyring.aggregator.web.ingest.EventsResource;
 
 /** Builds the table of REST routes. */
@@ -34,6 +35,7 @@ public final class RestServices {
     RenderedResults rendered = new RenderedResults();
     new QueryResource(queries, rendered).addTo(routes);
     new EventsResource(cluster, writes, namespaces, admin, registry, clock).addTo(routes);
+    new AttributesResource(calls).addTo(routes);
     new TopKStreamResource(queries, watches, rendered).addTo(routes);
     new EventStreamResource(cluster, calls).addTo(routes);
     new NamespacesResource(admin).addTo(routes);

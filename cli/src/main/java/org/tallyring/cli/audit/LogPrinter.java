@@ -93,6 +93,18 @@ final class LogPrinter {
       case NAMESPACE_DEFINED -> List.of(line(entry.getNamespaceDefined()));
       case NAMESPACE_RESTORED -> List.of(line(entry.getNamespaceRestored()));
       case KEYS_DELETED -> List.of(line(entry.getKeysDeleted()));
+      case ATTRIBUTES_SET ->
+          List.of(
+              line(
+                  "attributes_set",
+                  "",
+                  ImmutableMap.of(
+                      "uid",
+                      entry.getAttributesSet().getNamespaceUid(),
+                      "keys",
+                      entry.getAttributesSet().getKeysList().stream()
+                          .map(ByteString::toStringUtf8)
+                          .collect(Collectors.joining(",")))));
       case SOURCE_RESET -> List.of(line(entry.getSourceReset()));
       case BATCH_REJECTED ->
           List.of(

@@ -136,6 +136,10 @@ final class IncrementalBackup {
                     .addAllWebhooks(secrets.apply(batch.get(i)))
                     .build());
     manifest.addAllNamespaces(List.of(namespaces));
+    manifest.setStorageFormat(
+        batch.stream()
+            .mapToInt(StorageFormat::ofBackup)
+            .reduce(manifest.getStorageFormat(), Math::max));
     for (RangeCopy range : ranges) {
       for (RangeDownload.Result part : range.parts) {
         part.files().forEach(file -> used.put(file.getFile().getId(), file));

@@ -29,6 +29,7 @@ import org.tallyring.export.ParquetFormat;
 import org.tallyring.export.PostgresTarget;
 import org.tallyring.export.Scope;
 import org.tallyring.export.archive.ArchiveExport;
+import org.tallyring.proto.criterion.AttributeGrouping;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.Filter;
@@ -151,7 +152,7 @@ public final class ExportCommand extends ConsoleCommand {
       names = "--where",
       paramLabel = "FILTER",
       description =
-          "Export only counts with these label values: country=DE, country!=DE, 'country in (DE,FR)'. Repeatable; all must hold. Every exported metric must have the label.")
+          "Export only counts with these values of labels or attributes: country=DE, country!=DE, 'country in (DE,FR)'. Repeatable; all must hold. Every exported metric must have the label.")
   private List<String> where = new ArrayList<>();
 
   @Option(
@@ -159,7 +160,7 @@ public final class ExportCommand extends ConsoleCommand {
       paramLabel = "LABEL",
       split = ",",
       description =
-          "Add a column for each of these labels, comma-separated. Each combination of values has its own ranking. Every exported metric must have the labels.")
+          "Add a column for each of these labels or attributes, comma-separated. Each combination of values has its own ranking. Every exported metric must have the labels.")
   private List<String> by = new ArrayList<>();
 
   @Option(
@@ -287,7 +288,7 @@ public final class ExportCommand extends ConsoleCommand {
       throw CliException.usage("--password-file needs --format postgres");
     }
     metrics.forEach(metric -> NameArguments.checked("--metric", metric));
-    by.forEach(label -> NameArguments.checked("--by", label));
+    by.forEach(label -> NameArguments.checked("--by", AttributeGrouping.parse(label).name()));
     long startMillis =
         start == null
             ? WindowLevel.MIN_TIME_MILLIS

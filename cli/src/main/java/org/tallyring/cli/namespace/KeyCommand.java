@@ -11,8 +11,13 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.KeyDeletions;
+import org.tallyring.proto.v1.AttributeUpdate;
+import org.tallyring.proto.v1.AttributeValue;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.SetAttributesRequest;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,10 +25,84 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "key",
-    description = "Deletes keys with all their counts.",
-    subcommands = KeyCommand.Delete.class,
-    footer = {"", "Examples:", "  tally key delete spam.example"})
+    description = "Sets the attributes of keys, or deletes keys with all their counts.",
+    subcommands = {KeyCommand.SetAttributes.class, KeyCommand.Delete.class},
+    footer = {
+      "",
+      "Examples:",
+      "  tally key set p1 category=home/kitchen",
+      "  tally key delete spam.example"
+    })
 public final class KeyCommand {
+  @Command(
+      name = "set",
+      description = {
+        "Sets attributes of a key. Those not given stay as they are.",
+        "The namespace must declare them: tally namespace set NAME --attributes category."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  tally key set p1 category=home/kitchen in_stock=true --namespace shop",
+        "  tally key set p1 tags=sale tags=new seller= --version 17"
+      })
+  static final class SetAttributes extends ReportCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+    @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
+    private String key = "";
+
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        paramLabel = "NAME=VALUE",
+        description = "An attribute. Repeat its name for a list; an empty value removes it.")
+    private List<String> assignments = new ArrayList<>();
+
+    @Option(
+        names = "--version",
+        paramLabel = "N",
+        description =
+            "Skip the update if the key has had a higher version. Default: always apply it.")
+    private long version;
+
+    @Override
+    public void run() {
+      AttributeUpdate.Builder update =
+          AttributeUpdate.newBuilder()
+              .setKey(ByteString.copyFrom(NameArguments.key(key)))
+              .setVersion(version);
+      for (String assignment : assignments) {
+        String[] parts = assignment.split("=", 2);
+        if (parts.length < 2) {
+          throw CliException.usage(
+              "attribute", assignment, "NAME=VALUE, such as category=home/kitchen");
+        }
+        update.putAttributes(
+            parts[0],
+            update.getAttributesOrDefault(parts[0], AttributeValue.getDefaultInstance()).toBuilder()
+                .addValues(parts[1])
+                .build());
+      }
+      SetAttributesRequest request =
+          SetAttributesRequest.newBuilder()
+              .setNamespace(namespace.name())
+              .addUpdates(update)
+              .build();
+      SetAttributesResponse result =
+          connection()
+              .call(
+                  CounterServiceGrpc.newBlockingStub(connection().channel()),
+                  stub -> stub.setAttributes(request));
+      console.print(
+          output.format(),
+          result.getApplied() > 0
+              ? "set the attributes of " + key
+              : "skipped " + key + ", which has a higher version than " + version,
+          List.of(result.getApplied(), result.getStaleRowsCount()),
+          ImmutableMap.of("applied", result.getApplied(), "stale", result.getStaleRowsCount()));
+    }
+  }
 
   @Command(
       name = "delete",

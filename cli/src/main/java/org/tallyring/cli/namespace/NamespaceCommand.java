@@ -210,7 +210,7 @@ public final class NamespaceCommand {
   @Command(
       name = "set",
       description = {
-        "Changes the durations and limits of a namespace. Those not given stay as they are.",
+        "Changes the durations, attributes and limits of a namespace. Those not given stay as they are.",
         "A limit below the present use applies to new keys, metrics and watchers."
       },
       footer = {

@@ -29,7 +29,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "where" ->
           new ParameterHelp(
               "FILTER",
-              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. A metric with a minimum, a last metric, and any metric in 'sales@all>0' have their level at the end of the time. Repeatable; all must hold.");
+              "Filter by a label or an attribute: country=DE, country!=DE, 'country in (DE,FR)', 'category under home'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. A metric with a minimum, a last metric, and any metric in 'sales@all>0' have their level at the end of the time. Repeatable; all must hold.");
       case "key" ->
           new ParameterHelp(
               "KEY",
@@ -57,6 +57,15 @@ record ParameterHelp(String valueLabel, String description) {
               "SCOPE",
               "all: apply label filters also to --include and count conditions. metric: only to the ranked metric and the score. Default: all.");
       case "by" -> new ParameterHelp("LABEL", by(form));
+      case "show" ->
+          new ParameterHelp("ATTRIBUTES", "Add these attributes of each key: name,category.");
+      case "within" ->
+          new ParameterHelp(
+              "ATTRIBUTE",
+              "Also rank each key among the keys under its own value of this attribute.");
+      case "levels" ->
+          new ParameterHelp(
+              "SCOPE", "all: with --within, also rank each key within the ancestors of its value.");
       case "step" -> new ParameterHelp("STEP", step(form));
       case "steps" -> new ParameterHelp("METRICS", "The steps, instead of the argument METRICS.");
       case "include" ->
@@ -161,13 +170,13 @@ record ParameterHelp(String valueLabel, String description) {
   private static String by(QueryForm form) {
     return switch (form) {
       case TOP, TRENDING ->
-          "Rank the values of a label instead of keys: country. country,key ranks the keys within each value."
+          "Rank the values of a label or an attribute instead of keys: country, or category:1 for the first level of its paths. country,key ranks the keys within each value."
               + (form == QueryForm.TOP ? " Also hour_of_day or weekday." : "");
       case RANKING -> "Rank label values instead of keys: country, or country,device for pairs.";
       case SERIES ->
           "Show one series per value of a label: country. key shows the top keys of each step; see --top.";
       default ->
-          "Group by labels, such as country or country,device, by hour_of_day or by weekday.";
+          "Group by labels or attributes, such as country or country,device, by hour_of_day or by weekday.";
     };
   }
 

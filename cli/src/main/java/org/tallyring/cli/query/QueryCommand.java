@@ -6,6 +6,7 @@ import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.connection.ServerConnection;
+import org.tallyring.proto.criterion.QueryEcho;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -81,7 +82,8 @@ public abstract class QueryCommand extends ConsoleCommand {
   QueryResponse query(ServerConnection connection, QueryRequest request) {
     QueryResponse response =
         connection.call(
-            QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request));
+            QueryServiceGrpc.newBlockingStub(connection.channel()),
+            stub -> QueryEcho.checked(request, stub.query(request)));
     connection.requireSupportedRelease();
     return response;
   }

@@ -52,6 +52,9 @@ final class Export {
   /** Covers event times ahead of the clock, and the time that it takes to read a window. */
   private static final Duration EXPIRY_MARGIN = Duration.ofMinutes(30);
 
+  /** A change of attributes outdates every window, and has no event. */
+  private static final Duration ATTRIBUTE_POLL = Duration.ofSeconds(10);
+
   private static final String EXPIRED_KEYS =
       "may lack keys that the key TTL has deleted. Exclude it with --start. For later windows, export shorter ones more often, or remove the TTL";
 
@@ -131,7 +134,15 @@ final class Export {
    * rescan is needed.
    */
   void follow(CorrectionWatch corrections) {
+    long checkedNanos = System.nanoTime();
     while (!stopped.getAsBoolean()) {
+      if (scope.usesAttributes(definition)
+          && System.nanoTime() - checkedNanos > ATTRIBUTE_POLL.toNanos()) {
+        if (allSeries.stream().anyMatch(this::hasOutdatedWindow)) {
+          return;
+        }
+        checkedNanos = System.nanoTime();
+      }
       @Nullable MetricWindow reported = corrections.next();
       @Nullable MetricWindow corrected =
           reported == null ? null : reported.withCalendar(boundaries.calendar());
@@ -147,6 +158,19 @@ final class Export {
         }
       }
     }
+  }
+
+  /** Checks the window that the last scan wrote first, because it has the oldest attributes. */
+  private boolean hasOutdatedWindow(ExportedSeries series) {
+    for (Map.Entry<MetricWindow, Long> window : stored(series).entrySet()) {
+      if (window.getValue() != ExportTarget.OUTDATED
+          && !isFrozen(window.getKey())
+          && scope.contains(window.getKey())
+          && rankings.probe(window.getKey()) != null) {
+        return firstPage(window.getKey()).label().getRevision() != window.getValue();
+      }
+    }
+    return false;
   }
 
   /** Writes the windows that became final after the last one of the series. */
@@ -245,7 +269,9 @@ final class Export {
       boolean isMissing =
           storedRevision == null
               ? !isEmpty || window.equals(series.last())
-              : storedRevision != revision;
+
+              // A probe has no filters, so its revision omits the changes of attributes.
+              : storedRevision != revision || scope.usesAttributes(definition);
       if (!isFrozen(window) && (isMissing || mayLackExpiredKeys(window, response.getLabel()))) {
         series.missing().add(new ExportedSeries.MissingWindow(window, revision));
       }

@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
+import org.tallyring.proto.criterion.AttributeGrouping;
 import org.tallyring.proto.namespace.Lineage;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -180,6 +181,9 @@ public final class ExportRun {
   }
 
   private void checkLabel(NamespaceDefinition definition, String option, String label) {
+    if (definition.getAttributesList().contains(AttributeGrouping.parse(label).name())) {
+      return;
+    }
     List<String> lacking =
         definition.getMetricsList().stream()
             .filter(metric -> scope.hasMetric(metric.getName()) && !metric.hasSlidingWindow())

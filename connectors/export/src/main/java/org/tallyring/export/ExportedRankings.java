@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
+import org.tallyring.proto.criterion.AttributeGrouping;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.time.ProtoTimes;
@@ -209,11 +210,7 @@ final class ExportedRankings {
               .addAllWhere(
                   labels.entrySet().stream()
                       .map(label ->
-                          Filter.newBuilder()
-                              .setName(label.getKey())
-                              .setOperator(Filter.Operator.OPERATOR_IN)
-                              .addValues(label.getValue())
-                              .build())
+                          AttributeGrouping.parse(label.getKey()).filterOf(label.getValue()))
                       .toList())
               .setPageSize(Limits.RANKED_KEYS)
               .setPageToken(token));

@@ -1,7 +1,10 @@
 package org.tallyring.export;
 
 import java.util.List;
+import java.util.stream.Stream;
+import org.tallyring.proto.criterion.AttributeGrouping;
 import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -48,6 +51,13 @@ public record Scope(
 
   boolean usesLabels() {
     return !(by.isEmpty() && where.isEmpty());
+  }
+
+  boolean usesAttributes(NamespaceDefinition definition) {
+    return Stream.concat(
+            where.stream().map(Filter::getName),
+            by.stream().map(each -> AttributeGrouping.parse(each).name()))
+        .anyMatch(definition.getAttributesList()::contains);
   }
 
   boolean hasMetric(String metric) {

@@ -32,6 +32,9 @@ public @interface Tallyring {
   /** The metrics to create in each test's namespace. */
   String[] metrics() default "clicks";
 
+  /** The attributes to declare in each test's namespace. */
+  String[] attributes() default {};
+
   /**
    * Whether the class shares one cluster with the other test classes in the JVM. The shared cluster
    * runs until the JVM exits; namespaces isolate the tests and are faster to create. Set it to

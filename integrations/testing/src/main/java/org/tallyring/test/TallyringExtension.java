@@ -1,6 +1,5 @@
 package org.tallyring.test;
 
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -57,7 +56,7 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
         stored(
             context,
             TestNamespace.class,
-            () -> TestNamespace.create(cluster(context), List.of(settings(context).metrics())));
+            () -> TestNamespace.create(cluster(context), settings(context)));
     return type == TallyringClient.class ? namespace.client() : namespace.server();
   }
 

@@ -3,6 +3,7 @@ package org.tallyring.test;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.extension.ExtensionContext.Store.CloseableResource;
+import org.tallyring.client.NamespaceUpdate;
 import org.tallyring.client.TallyringClient;
 
 /**
@@ -17,13 +18,18 @@ record TestNamespace(TallyringServer server, TallyringClient client)
 
   private static final AtomicInteger count = new AtomicInteger();
 
-  static TestNamespace create(TestCluster cluster, List<String> metrics) {
+  static TestNamespace create(TestCluster cluster, Tallyring settings) {
     TallyringServer server =
         new TallyringServer(cluster.address(), "test-" + count.incrementAndGet());
     TallyringClient client =
         TallyringClient.builder().servers(server.address()).namespace(server.namespace()).build();
     try {
-      client.namespaces().create(server.namespace(), metrics);
+      client.namespaces().create(server.namespace(), List.of(settings.metrics()));
+      if (settings.attributes().length > 0) {
+        client
+            .namespaces()
+            .update(NamespaceUpdate.of(server.namespace()).attributes(settings.attributes()));
+      }
     } catch (RuntimeException failure) {
       client.close();
       throw failure;

@@ -15,7 +15,8 @@ import org.tallyring.topology.name.LabelRules;
 
 /**
  * Parses and formats filters: {@code purchases>=10}, {@code country!=DE}, {@code country in
- * (DE,FR)}. The server decides whether a name is a label or a metric.
+ * (DE,FR)}, {@code category under home}. The server decides whether a name is a label, an attribute
+ * or a metric.
  */
 public final class FilterText {
 
@@ -45,10 +46,12 @@ public final class FilterText {
           ">",
           Filter.Operator.OPERATOR_ABOVE,
           "<",
-          Filter.Operator.OPERATOR_BELOW);
+          Filter.Operator.OPERATOR_BELOW,
+          " under ",
+          Filter.Operator.OPERATOR_UNDER);
 
-  private static final String SIGN = "(>=|<=|!=|>|<|=)";
-  private static final String LIST_START = " ++((?i:not) ++)?(?i:in) *+\\(";
+  private static final String SIGN = "(>=|<=|!=|>|<|=| under )";
+  private static final String LIST_START = " ++(?:((?i:not) ++)?(?i:in)|(under)) *+\\(";
   private static final Pattern START =
       Pattern.compile(NAME + "(?:" + SIGN + "|" + LIST_START + ")");
   private static final Pattern COMPARISON = Pattern.compile(NAME + SIGN + "(.+)", Pattern.DOTALL);
@@ -103,9 +106,11 @@ public final class FilterText {
         Filter.newBuilder()
             .setName(head.group(1))
             .setOperator(
-                head.group(2) == null
-                    ? Filter.Operator.OPERATOR_IN
-                    : Filter.Operator.OPERATOR_NOT_IN);
+                head.group(3) != null
+                    ? Filter.Operator.OPERATOR_UNDER
+                    : head.group(2) == null
+                        ? Filter.Operator.OPERATOR_IN
+                        : Filter.Operator.OPERATOR_NOT_IN);
     Matcher element = ELEMENT.matcher(text);
     for (int at = head.end(); element.region(at, text.length()).lookingAt(); at = element.end()) {
       filter.addValues(
@@ -125,7 +130,10 @@ public final class FilterText {
 
   /** Formats a filter in the syntax of {@link #parse}. */
   public static String format(Filter filter) {
-    if (filter.getValuesCount() == 1 && filter.getValues(0).indexOf(',') < 0) {
+    boolean under = filter.getOperator() == Filter.Operator.OPERATOR_UNDER;
+    if (filter.getValuesCount() == 1
+        && filter.getValues(0).indexOf(',') < 0
+        && !(under && filter.getValues(0).stripLeading().startsWith("("))) {
       return SIGNS.entrySet().stream()
           .filter(sign -> sign.getValue() == filter.getOperator())
           .map(sign -> filter.getName() + sign.getKey() + filter.getValues(0))
@@ -133,7 +141,9 @@ public final class FilterText {
           .orElse(filter.getName());
     }
     return filter.getName()
-        + (filter.getOperator() == Filter.Operator.OPERATOR_NOT_IN ? " not in " : " in ")
+        + (under
+            ? " under "
+            : filter.getOperator() == Filter.Operator.OPERATOR_NOT_IN ? " not in " : " in ")
         + filter.getValuesList().stream()
             .map(value ->
                 value.matches("[\\w.-]+") ? value : '"' + value.replace("\"", "\"\"") + '"')
@@ -147,7 +157,9 @@ public final class FilterText {
 
   /** Whether an operator is an ordering comparison, which applies only to counts. */
   public static boolean isOrdering(Filter.Operator operator) {
-    return operator != Filter.Operator.OPERATOR_IN && operator != Filter.Operator.OPERATOR_NOT_IN;
+    return operator != Filter.Operator.OPERATOR_IN
+        && operator != Filter.Operator.OPERATOR_NOT_IN
+        && operator != Filter.Operator.OPERATOR_UNDER;
   }
 
   /** A value as a count; empty if it is not a decimal integer of 64 bits. */

@@ -43,7 +43,12 @@ public final class NamespaceFields {
               String.class,
               "SPAN",
               "Delete keys without an increment for this long: at least 1d, or none."
-                  + " Initially none."));
+                  + " Initially none."),
+          new DefinitionField(
+              "attributes",
+              List.class,
+              "A,B",
+              "Declare attributes of keys, such as category,in_stock: at most 16. Those that are already declared stay."));
 
   private NamespaceFields() {}
 
@@ -70,7 +75,7 @@ public final class NamespaceFields {
     if (ttl != null) {
       update.setKeyTtlMillis(ttl);
     }
-    return update;
+    return update.addAllAttributes(input.list("attributes"));
   }
 
   /**
@@ -83,6 +88,9 @@ public final class NamespaceFields {
     values.put("event_id_horizon", duration(Namespaces.eventIdHorizonMillis(namespace)));
     if (namespace.hasKeyTtlMillis()) {
       values.put("key_ttl", duration(namespace.getKeyTtlMillis()));
+    }
+    if (namespace.getAttributesCount() > 0) {
+      values.put("attributes", String.join(",", namespace.getAttributesList()));
     }
     return values;
   }

@@ -1,6 +1,9 @@
 package org.tallyring.proto.namespace;
 
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -44,7 +47,7 @@ public final class Namespaces {
     return namespace.hasLatenessMillis() ? namespace.getLatenessMillis() : LATENESS_MILLIS;
   }
 
-  /** Sets the durations that a request has, without validating them. */
+  /** Sets the durations and adds the attributes that a request has, without validating them. */
   public static void update(
       NamespaceDefinition.Builder definition, UpdateNamespaceRequestOrBuilder request) {
     if (request.hasLatenessMillis()) {
@@ -61,6 +64,14 @@ public final class Namespaces {
     } else if (request.hasKeyTtlMillis()) {
       definition.clearKeyTtlMillis();
     }
+    declareAttributes(definition, request.getAttributesList());
+  }
+
+  /** Appends the attributes that a definition lacks. */
+  public static void declareAttributes(NamespaceDefinition.Builder definition, List<String> names) {
+    Set<String> all = new LinkedHashSet<>(definition.getAttributesList());
+    all.addAll(names);
+    definition.clearAttributes().addAllAttributes(all);
   }
 
   /** Returns the deduplication window for event ids, in journal time. */

@@ -68,6 +68,8 @@ public final class ScanMerge {
         .setRevision(merged.getRevision() + part.getRevision())
         .setQuality(Qualities.worse(merged.getQuality(), part.getQuality()))
         .setUnknown(merged.getUnknown() + part.getUnknown())
+        .setOverlap(merged.getOverlap() + part.getOverlap())
+        .addAllAttributedKeys(part.getAttributedKeysList())
         .setLacksMatches(merged.getLacksMatches() || part.getLacksMatches())
         .setUnknownBound(LongMath.saturatedAdd(merged.getUnknownBound(), part.getUnknownBound()));
     if (part.hasPreviousStartMillis()
@@ -76,6 +78,7 @@ public final class ScanMerge {
       merged.setPreviousStartMillis(part.getPreviousStartMillis());
     }
     ranges.forEach(merged::addRanges);
+    part.getAttributedKeysList().forEach(limits::add);
     total.add(part.getTotal());
     part.getExtentsList()
         .forEach(extent ->

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.criterion.AttributeGrouping;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Condition;
@@ -22,6 +23,7 @@ import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
@@ -38,6 +40,7 @@ import org.tallyring.proto.v1.Ties;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.query.scan.CountConditions;
 import org.tallyring.query.scan.LabelGroups;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.topology.name.NameRules;
 
@@ -51,6 +54,7 @@ public final class QueryValidator {
   public static final int DEFAULT_K = 10;
 
   private static final String KEY = "key";
+  private static final int MAX_GROUPED_ATTRIBUTES = 4;
 
   private final QueryRequest request;
   private final NamespaceDefinition namespace;
@@ -89,6 +93,7 @@ public final class QueryValidator {
     request.getWhereList().forEach(this::classify);
     group();
     checkRankOfValue();
+    checkShown();
     scan.addColumns(column(metric, true));
     request.getFunnelList().stream()
         .skip(1)
@@ -165,6 +170,17 @@ public final class QueryValidator {
         filter.getValuesList().stream().allMatch(value -> FilterText.integer(value).isPresent());
     boolean isLabel =
         namespace.getMetricsList().stream().anyMatch(each -> each.getLabelsList().contains(name));
+    if (namespace.getAttributesList().contains(name)) {
+      if (FilterText.isOrdering(filter.getOperator())) {
+        throw QueryErrors.invalid(
+            "where", FilterText.format(filter), "=, !=, in or under, for an attribute");
+      }
+      scan.addAttributeFilters(filter);
+      return;
+    }
+    if (filter.getOperator() == Filter.Operator.OPERATOR_UNDER) {
+      throw unknownAttribute("where", name);
+    }
     if (FilterText.isOrdering(filter.getOperator()) && isLabel) {
       throw QueryErrors.invalid("where", FilterText.format(filter), "=, != or in, for a label");
     }
@@ -186,11 +202,14 @@ public final class QueryValidator {
   }
 
   private void group() {
-    boolean byKey = request.getRankKeys() || RequestChecks.hasRanks(request);
+    boolean byKey =
+        request.getRankKeys() || request.getEachKey() || RequestChecks.hasRanks(request);
     for (String by : request.getByList()) {
       Optional<Cycle> named =
           Arrays.stream(Cycle.values()).filter(each -> each.text().equals(by)).findFirst();
-      if (metric.getLabelsList().contains(by)) {
+      boolean isAttribute =
+          namespace.getAttributesList().contains(AttributeGrouping.parse(by).name());
+      if (isAttribute || metric.getLabelsList().contains(by)) {
         if (LabelGroups.names(scan.getBy()).contains(by)) {
           throw QueryErrors.invalid("by", scan.getBy() + "," + by, "each label once");
         }
@@ -198,6 +217,11 @@ public final class QueryValidator {
           scan.setBy(by);
         } else {
           scan.setBy(scan.getBy() + "," + by);
+        }
+        if (isAttribute
+            && scan.addByAttributes(by).getByAttributesCount() > MAX_GROUPED_ATTRIBUTES) {
+          throw QueryErrors.invalid(
+              "by", scan.getBy(), "at most " + MAX_GROUPED_ATTRIBUTES + " attributes");
         }
       } else if (named.isPresent()) {
         if (cycle != null
@@ -233,6 +257,27 @@ public final class QueryValidator {
         request.getCohorts()
             ? ScanPlan.Kind.KIND_COHORTS
             : request.getFunnelCount() > 0 ? ScanPlan.Kind.KIND_FUNNEL : ScanPlan.Kind.KIND_GROUPS);
+  }
+
+  private void checkShown() {
+    for (String name : request.getShowList()) {
+      if (!namespace.getAttributesList().contains(name)) {
+        throw unknownAttribute("show", name);
+      }
+    }
+    if (!request.getWithin().isEmpty()
+        && !namespace.getAttributesList().contains(request.getWithin())) {
+      throw unknownAttribute("within", request.getWithin());
+    }
+    noteIgnored(
+        request.getShowCount() > 0 && !scan.getRankKeys() && request.getKeysCount() != 1,
+        "show",
+        "keys in the result");
+  }
+
+  private RuntimeException unknownAttribute(String option, String name) {
+    return QueryErrors.invalid(
+        ErrorReason.ERROR_REASON_BAD_ATTRIBUTE, option, name, AttributeRules.declared(namespace));
   }
 
   private void checkRankOfValue() {
@@ -328,7 +373,7 @@ public final class QueryValidator {
                 + (scan.hasScoring() ? "score" : "count")
                 + " is 0 are omitted even if they meet the conditions; zeros=true (--zeros) includes them");
       }
-    } else if (!scan.getBy().isEmpty() && (scan.getRankKeys() || request.getCountKeys())) {
+    } else if (!Scan.labelsOf(scan).isEmpty() && (scan.getRankKeys() || request.getCountKeys())) {
       // A range would have to list its keys under label values that only other ranges have.
       throw QueryErrors.conflict("zeros", "by=" + scan.getBy() + "; filter by one value instead");
     } else if (applies || !scan.getBy().isEmpty()) {
@@ -410,7 +455,7 @@ public final class QueryValidator {
                 + String.join(", ", lacking));
       }
     }
-    for (String by : LabelGroups.names(scan.getBy())) {
+    for (String by : Scan.labelsOf(scan)) {
       List<String> outputs =
           lacking(
               by,
@@ -441,6 +486,9 @@ public final class QueryValidator {
         "a label of "
             + metric.getName()
             + (labels.isEmpty() ? ", which has none" : ": " + String.join(", ", labels))
+            + (namespace.getAttributesCount() == 0
+                ? ""
+                : "; or " + AttributeRules.declared(namespace))
             + (name.equals(KEY) ? "; to filter keys, use key, except, prefix or contains" : ""));
   }
 
@@ -481,6 +529,9 @@ public final class QueryValidator {
   }
 
   private int k() {
+    if (request.getEachKey()) {
+      return request.getKeysCount();
+    }
     if (RequestChecks.isPaged(request)) {
       return request.hasPageSize()
           ? Math.min(request.getPageSize(), Limits.RANKED_KEYS)

@@ -10,6 +10,7 @@ import java.util.Set;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.ErrorReason;
@@ -73,6 +74,7 @@ public final class RequestChecks {
     }
     checkSize("where", request.getWhereCount(), MAX_FILTERS);
     request.getWhereList().forEach(RequestChecks::checkFilter);
+    checkSize("show", request.getShowCount(), AttributeRules.MAX_ATTRIBUTES);
     checkCombinations(request);
   }
 
@@ -164,7 +166,7 @@ public final class RequestChecks {
   private static void checkFilter(Filter filter) {
     if (filter.getOperator() == Filter.Operator.OPERATOR_UNSPECIFIED
         || filter.getOperator() == Filter.Operator.UNRECOGNIZED) {
-      throw QueryErrors.invalid("where", filter.getName(), "one of >= <= > < = != in");
+      throw QueryErrors.invalid("where", filter.getName(), "one of >= <= > < = != in under");
     }
     int max = FilterText.isOrdering(filter.getOperator()) ? 1 : MAX_VALUES;
     if (filter.getValuesCount() < 1 || filter.getValuesCount() > max) {
@@ -249,6 +251,7 @@ public final class RequestChecks {
     if (request.getRanksOfCount() > 0 && (!request.getRankOf().isEmpty() || !isFlat(request))) {
       throw QueryErrors.conflict("ranks of several keys", "rank_of, neighbors, by or step");
     }
+    checkKeyDetails(request, given);
     if (request.getAscending() && request.getDescending()) {
       throw QueryErrors.conflict("ascending", "descending");
     }
@@ -270,6 +273,43 @@ public final class RequestChecks {
     }
     if (request.getCohorts() && request.getStep() == Window.WINDOW_UNSPECIFIED) {
       throw QueryErrors.invalid("step", "none", "a step, for cohorts");
+    }
+  }
+
+  private static void checkKeyDetails(QueryRequest request, Map<String, Boolean> given) {
+    boolean within = !request.getWithin().isEmpty();
+    if (within && !hasRanks(request)) {
+      throw QueryErrors.invalid("within", request.getWithin(), "only for the ranks of keys");
+    }
+    if (within && request.getByCount() > 0) {
+      throw QueryErrors.conflict("within", "by");
+    }
+    exclude(given, "within", within, "step");
+    if (request.getAllLevels() && !within) {
+      throw QueryErrors.invalid("levels", "all", "only together with within");
+    }
+    if (request.getEachKey()) {
+      if (request.getKeysCount() < 1 || request.getKeysCount() > Limits.RANKED_KEYS) {
+        throw QueryErrors.invalid(
+            "key", request.getKeysCount() + " keys", "1.." + Limits.RANKED_KEYS);
+      }
+      String name = "counts of several keys";
+      if (request.getByCount() > 0 || hasRanks(request)) {
+        throw QueryErrors.conflict(name, "by or compare");
+      }
+      exclude(
+          given,
+          name,
+          true,
+          "k",
+          "step",
+          "include",
+          "score",
+          "compare",
+          "page_size",
+          "trending",
+          "cohorts",
+          "funnel");
     }
   }
 

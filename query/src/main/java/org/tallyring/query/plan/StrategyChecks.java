@@ -11,6 +11,7 @@ import org.tallyring.proto.namespace.Sampling;
 import org.tallyring.proto.namespace.Values;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.query.scan.Scan;
 
 /** Rejects queries that the strategy of a metric does not support. */
 final class StrategyChecks {
@@ -56,6 +57,11 @@ final class StrategyChecks {
         throw QueryErrors.strategy(
             metric,
             "is sampled (expected: a metric with every event of a user, for cohorts and funnels)");
+      }
+      if (metric.hasHeavyHitters() && Scan.usesAttributes(scan)) {
+        throw QueryErrors.strategy(
+            metric,
+            "uses heavy_hitters (expected: a strategy that retains every key, to filter or group by attributes)");
       }
       if (metric.hasHeavyHitters()
           && (deciding.contains(column) || scan.getKind() != ScanPlan.Kind.KIND_GROUPS)) {

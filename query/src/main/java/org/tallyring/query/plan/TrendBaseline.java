@@ -82,6 +82,8 @@ public final class TrendBaseline {
             .setRankKeys(ofKeys)
             .addAllExcept(plan.scan().getExceptList())
             .setBy(ofKeys ? "" : plan.scan().getBy())
+            .addAllByAttributes(ofKeys ? List.of() : plan.scan().getByAttributesList())
+            .addAllAttributeFilters(plan.scan().getAttributeFiltersList())
             .setOutputs(parts.size())
             .setPeriod(Slices.period(parts.get(0).intervals()));
     for (ElapsedPart part : parts) {

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.criterion.QueryEcho;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.KeyRow;
@@ -92,7 +93,13 @@ public final class ResultTree {
     tree.present.total().ifPresent(response::setTotalCount);
     if (!plan.scan().getBy().isEmpty() && !Values.areKeptBy(plan.metric())) {
       response.setOthers(
-          root.getCount() - root.getRowsList().stream().mapToLong(QueryRow::getCount).sum());
+          root.getCount()
+              + present.scan().getOverlap()
+              - root.getRowsList().stream().mapToLong(QueryRow::getCount).sum());
+    }
+    if (present.scan().getOverlap() != 0) {
+      response.addNotes(
+          "a key with a list of values counts for each of them, so the rows do not add up to the total");
     }
     if (earlier != null) {
       if (plan.request().getComparePrevious()) {
@@ -171,6 +178,7 @@ public final class ResultTree {
         .setRankOfValue(RequestChecks.hasRankOfValue(plan.request()))
         .setStepLength(plan.request().hasStepLength())
         .setTopOverall(plan.request().getTopOverall())
+        .setKeyDetails(QueryEcho.hasKeyDetails(plan.request()))
         .setOffset(plan.request().getOffset())
         .addAllNotes(plan.notes())
         .addAllUnfilteredMetrics(plan.unfiltered());
@@ -305,6 +313,12 @@ public final class ResultTree {
   }
 
   private void addKeys(QueryRow.Builder parent, GroupId id) {
+    if (plan.request().getEachKey()) {
+      plan.request()
+          .getKeysList()
+          .forEach(key -> parent.addRows(present.key(id, key).toBuilder().clearRank()));
+      return;
+    }
     ByteString subject = plan.request().getRankOf();
     if (plan.isOneRanking()) {
       ranked = present.group(id).getRowsList();

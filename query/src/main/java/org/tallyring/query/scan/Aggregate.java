@@ -34,6 +34,24 @@ public final class Aggregate {
     count = sum;
   }
 
+  /** Adds counts, or with a sign of -1 subtracts them. */
+  void addAll(long[] counts, int sign) {
+    for (long each : counts) {
+      // The lowest count has no negation.
+      add(sign > 0 ? each : ~each);
+    }
+    add(sign > 0 ? 0 : counts.length);
+  }
+
+  /** The value that a rule chooses among some rows. */
+  static Aggregate chosenAmong(RankedRows rows, ValueRule rule) {
+    Aggregate total = new Aggregate();
+    for (int row = 0; row < rows.size(); row++) {
+      total.offer(rule, rows.values[row], rows.timeMillis(row));
+    }
+    return total;
+  }
+
   void add(HllSketch sketch) {
     if (users == null) {
       users = new HllUnion(sketch.getLgConfigK());

@@ -21,7 +21,7 @@ public final class CountConditions {
       case OPERATOR_AT_MOST -> count -> count <= values[0];
       case OPERATOR_ABOVE -> count -> count > values[0];
       case OPERATOR_BELOW -> count -> count < values[0];
-      case OPERATOR_UNSPECIFIED, UNRECOGNIZED ->
+      case OPERATOR_UNDER, OPERATOR_UNSPECIFIED, UNRECOGNIZED ->
           throw Errors.invalid(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
               "where",

@@ -4,6 +4,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.apache.datasketches.hll.HllSketch;
@@ -12,6 +14,7 @@ import org.apache.datasketches.hll.TgtHllType;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.internal.v1.ValueRule;
+import org.tallyring.proto.namespace.Values;
 
 /** Collects the cells of one column in one group, in the form that the scan needs. */
 final class GroupColumn {
@@ -171,6 +174,35 @@ final class GroupColumn {
   /** Ascending slots, among which are all that have a count. Null if any slot may have one. */
   int @Nullable [] usedSlots() {
     return values == null && isAdditive() ? sums().slots() : null;
+  }
+
+  /** Visits slots among which are all that have a cell. Not for heavy hitters. */
+  void forEachSlot(IntConsumer visitor) {
+    if (values != null) {
+      values.forEachSlot(visitor);
+    }
+    users.keySet().forEach(visitor::accept);
+    Arrays.stream(sums().slots()).forEach(visitor);
+  }
+
+  /** Returns a function from some slots to their column, in which their indexes are their slots. */
+  Function<int[], GroupColumn> selector(ValueRule rule) {
+    IntToLongFunction bySlots = values == null ? sums()::get : values.byKey();
+    return selected -> {
+      GroupColumn part = new GroupColumn(Mode.DENSE, selected.length, rule);
+      for (int index = 0; index < selected.length; index++) {
+        long count = bySlots.applyAsLong(selected[index]);
+        Users ofKey = users.isEmpty() ? null : users.get(selected[index]);
+        if (values != null && count != Values.ABSENT) {
+          part.offer(index, count, timeMillis(selected[index]), 0);
+        } else if (ofKey != null) {
+          part.add(index, ofKey);
+        } else if (values == null && count != 0) {
+          part.add(index, count);
+        }
+      }
+      return part;
+    };
   }
 
   private SlotSums sums() {

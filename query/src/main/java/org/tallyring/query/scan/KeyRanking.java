@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntToLongFunction;
 import java.util.function.IntUnaryOperator;
+import java.util.function.ObjIntConsumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -97,6 +98,35 @@ final class KeyRanking {
     return found.build();
   }
 
+  RangeKeys keys() {
+    return changed.keys;
+  }
+
+  /** Visits rows that add up to all rows, with 1, or with -1 for those to subtract. */
+  void forEachSigned(ObjIntConsumer<RankedRows> visitor) {
+    visitor.accept(base, 1);
+    visitor.accept(outdated, -1);
+    visitor.accept(changed, 1);
+  }
+
+  /**
+   * The ranking of the keys that pass some filters.
+   *
+   * @param sorted whether it will be searched. Many rows then inherit their order, which later
+   *     updates keep
+   */
+  KeyRanking only(AttributeFilters filters, boolean sorted) {
+    int[] few = filters.fewSlots(keys().size());
+    if (few != null) {
+      return new KeyRanking(rowsOf(few), outputs);
+    }
+    if (sorted) {
+      forEachSigned((rows, sign) -> rows.sort());
+    }
+    return new KeyRanking(
+        new KeyRanking(base.only(filters), outputs), outdated.only(filters), changed.only(filters));
+  }
+
   /** All rows. */
   RankedRows rows() {
     return copied == 0 ? base : base.with(outdated.slots, changed);
@@ -183,8 +213,9 @@ final class KeyRanking {
    */
   private @Nullable RankedRows differingRow(KeyRow probe) {
     RangeKeys keys = changed.keys;
-    // Named keys have their own numbering.
-    int slot = probe.hasSlot() && plan().getKeysCount() == 0 ? probe.getSlot() : -1;
+    // Named and selected keys have their own numbering.
+    int slot =
+        probe.hasSlot() && plan().getKeysCount() == 0 && !keys.isSelection() ? probe.getSlot() : -1;
     if (slot < 0 || (slot < keys.size() && keys.compare(slot, probe.getKey().toByteArray()) != 0)) {
       if (countThrough(probe) > countBefore(probe, false)) {
         return null;

@@ -10,4 +10,14 @@ public interface RangeCounts {
 
   /** The counts of a metric of the plan; null if the range has never counted it. */
   @Nullable MetricCells metric(String name);
+
+  /** The attributes of {@link #keys}, by their slots there. */
+  default RangeAttributes attributes() {
+    return RangeAttributes.NONE;
+  }
+
+  /** The slot that the range itself has for a key that exists. */
+  default int storedSlot(int slot) {
+    return slot;
+  }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** Keys, numbered by slot from 0. Immutable. */
 public interface RangeKeys {
@@ -89,4 +90,65 @@ public interface RangeKeys {
 
   /** Compares two keys as unsigned bytes. */
   int compare(int slot, int other);
+
+  /** Whether these are the result of {@link #select}, and so not numbered as in their range. */
+  default boolean isSelection() {
+    return false;
+  }
+
+  /** Some of these keys, whose indexes become their slots. */
+  default RangeKeys select(int[] slots) {
+    RangeKeys all = this;
+    return new RangeKeys() {
+      @Override
+      public void forEachPart(ObjLongConsumer<Object> parts) {
+        parts.accept(this, (long) Integer.BYTES * slots.length);
+        all.forEachPart(parts);
+      }
+
+      @Override
+      public boolean isAbandoned() {
+        return all.isAbandoned();
+      }
+
+      @Override
+      public boolean isSelection() {
+        return true;
+      }
+
+      @Override
+      public int size() {
+        return slots.length;
+      }
+
+      @Override
+      public boolean exists(int slot) {
+        return all.exists(slots[slot]);
+      }
+
+      @Override
+      public int slotOf(ByteString key) {
+        byte[] bytes = key.toByteArray();
+        return IntStream.range(0, slots.length)
+            .filter(slot -> compare(slot, bytes) == 0)
+            .findFirst()
+            .orElse(-1);
+      }
+
+      @Override
+      public byte[] get(int slot) {
+        return all.get(slots[slot]);
+      }
+
+      @Override
+      public int compare(int slot, byte[] other) {
+        return all.compare(slots[slot], other);
+      }
+
+      @Override
+      public int compare(int slot, int other) {
+        return all.compare(slots[slot], slots[other]);
+      }
+    };
+  }
 }

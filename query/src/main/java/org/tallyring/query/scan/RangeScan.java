@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -15,11 +16,13 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.AttributedKey;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.KeyRow;
@@ -28,6 +31,7 @@ import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.window.Intervals;
 
@@ -47,6 +51,7 @@ public final class RangeScan {
   private final Scorer scorer;
   private final boolean @Nullable [] matching;
   private final List<ColumnReader> readers;
+  private final AttributeGroups attributeGroups;
   private final ScanLimits limits = new ScanLimits();
   private final ScanResponse.Builder response = ScanResponse.newBuilder();
 
@@ -61,26 +66,32 @@ public final class RangeScan {
     this.counts = counts;
     this.checkpoint = checkpoint;
     scorer = new Scorer(plan);
-    matching = matching(counts.keys(), scan);
+    matching = matching(counts, scan);
+    attributeGroups = new AttributeGroups(plan, counts.attributes(), checkpoint);
     readers =
         IntStream.range(0, plan.getColumnsCount())
             .mapToObj(column -> new ColumnReader(scan, column, counts, matching, checkpoint))
             .toList();
   }
 
-  private static boolean @Nullable [] matching(RangeKeys keys, Scan scan) {
+  private static boolean @Nullable [] matching(RangeCounts counts, Scan scan) {
+    RangeKeys keys = counts.keys();
     ScanPlan plan = scan.plan();
     byte[] prefix = plan.getPrefix().toByteArray();
     byte[] part = plan.getContains().toByteArray();
     String search = searchForm(plan.getSearch());
     boolean byText = prefix.length + part.length + search.length() > 0;
-    if (!byText && plan.getExceptCount() == 0) {
+    if (!byText && plan.getExceptCount() + plan.getAttributeFiltersCount() == 0) {
       return null;
     }
+    IntPredicate byAttributes =
+        new AttributeFilters(plan.getAttributeFiltersList(), counts.attributes());
     boolean[] matching = new boolean[keys.size()];
     for (int slot = 0; slot < matching.length; slot++) {
       matching[slot] =
-          !scan.excludes(keys, slot) && (!byText || matches(keys.get(slot), prefix, part, search));
+          byAttributes.test(slot)
+              && !scan.excludes(keys, slot)
+              && (!byText || matches(keys.get(slot), prefix, part, search));
     }
     return matching;
   }
@@ -119,6 +130,10 @@ public final class RangeScan {
                   metric
                       .extents()
                       .forEach(extent -> response.addExtents(Intervals.toProto(extent))));
+      case KIND_ATTRIBUTES ->
+          IntStream.range(0, counts.keys().size())
+              .filter(counts.keys()::exists)
+              .forEach(this::addAttributedKey);
       case UNRECOGNIZED ->
           throw Errors.invalid(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -145,7 +160,21 @@ public final class RangeScan {
       response.setTotal(
           additive && plan.getConditionsCount() > 0 ? group.total() : root.getSums(0));
     }
-    return new RankedView(finish(), ranking);
+    return new RankedView(finish(), ranking, counts.attributes());
+  }
+
+  private void addAttributedKey(int slot) {
+    AttributedKey.Builder key =
+        AttributedKey.newBuilder().setKey(plan.getKeys(slot)).setSlot(counts.storedSlot(slot));
+    for (String name : plan.getShownList()) {
+      AttributeColumn column = counts.attributes().column(name);
+      if (column != null && column.idOf(slot) != AttributeColumn.NO_VALUE) {
+        key.putAttributes(name, column.value(column.idOf(slot)));
+      }
+    }
+    AttributedKey built = key.build();
+    limits.add(built);
+    response.addAttributedKeys(built);
   }
 
   private ActivityScan activity() {
@@ -195,18 +224,25 @@ public final class RangeScan {
       BucketSet time,
       boolean byLabel,
       @Nullable BiConsumer<ScanGroup.Builder, KeyRanking> rows) {
-    boolean byKey = rows != null || plan.getCountKeys() || plan.getConditionsCount() > 0;
+    boolean byAttribute = byLabel && plan.getByAttributesCount() > 0;
+    boolean byKey =
+        rows != null || plan.getCountKeys() || plan.getConditionsCount() > 0 || byAttribute;
     GroupColumn.Mode mode = byKey ? GroupColumn.Mode.DENSE : GroupColumn.Mode.SUM;
     if (!byLabel) {
-      add(id, read(time, mode), rows);
+      add(id, counts.keys(), matching, read(time, mode), rows);
+      return;
+    }
+    String labels = scan.byLabels();
+    if (labels.isEmpty()) {
+      addByAttribute(id, "", read(time, mode), rows);
       return;
     }
     List<Function<String, GroupColumn>> columns = new ArrayList<>();
     Set<String> values = new TreeSet<>();
     for (ColumnReader reader : readers) {
-      if (reader.hasLabels(plan.getBy())) {
+      if (reader.hasLabels(labels)) {
         Map<String, GroupColumn> split =
-            reader.split(time, plan.getBy(), byKey ? GroupColumn.Mode.LIST : mode);
+            reader.split(time, labels, byKey ? GroupColumn.Mode.LIST : mode);
         values.addAll(split.keySet());
         GroupColumn empty = reader.emptyColumn(mode);
         columns.add(value -> split.getOrDefault(value, empty));
@@ -216,10 +252,58 @@ public final class RangeScan {
       }
     }
     for (String value : values) {
-      add(
-          id.toBuilder().setValue(value).build(),
-          columns.stream().map(column -> column.apply(value)).toList(),
-          rows);
+      List<GroupColumn> ofValue = columns.stream().map(column -> column.apply(value)).toList();
+      if (byAttribute) {
+        addByAttribute(id, value, ofValue, rows);
+      } else {
+        add(id.toBuilder().setValue(value).build(), counts.keys(), matching, ofValue, rows);
+      }
+    }
+  }
+
+  /** Divides a group by the attributes of its keys. Each part costs only what its keys do. */
+  private void addByAttribute(
+      GroupId id,
+      String labelGroup,
+      List<GroupColumn> columns,
+      @Nullable BiConsumer<ScanGroup.Builder, KeyRanking> rows) {
+    RangeKeys keys = counts.keys();
+    BitSet counted = new BitSet();
+    columns.stream().limit(plan.getOutputs()).forEach(column -> column.forEachSlot(counted::set));
+    int[] slots =
+        (plan.getZeros() ? IntStream.range(0, keys.size()).filter(keys::exists) : counted.stream())
+            .filter(slot -> matching == null || matching[slot])
+            .toArray();
+    List<Function<int[], GroupColumn>> selectors =
+        IntStream.range(0, columns.size())
+            .mapToObj(column -> columns.get(column).selector(plan.getColumns(column).getRule()))
+            .toList();
+    attributeGroups
+        .divide(labelGroup, slots)
+        .forEach((value, members) -> {
+          int[] own = members.toArray();
+          add(
+              id.toBuilder().setValue(value).build(),
+              keys.select(own),
+              null,
+              selectors.stream().map(selector -> selector.apply(own)).toList(),
+              rows);
+        });
+    if (!id.hasSlice() && plan.getColumns(0).getRule() == ValueRule.VALUE_RULE_NONE) {
+      addOverlap(slots, columns);
+    }
+  }
+
+  private void addOverlap(int[] slots, List<GroupColumn> columns) {
+    int[] listed = Arrays.stream(slots).filter(slot -> attributeGroups.countOf(slot) > 1).toArray();
+    if (listed.length > 0) {
+      IntToLongFunction count = columns.getFirst().byKey();
+      response.setOverlap(
+          response.getOverlap()
+              + Arrays.stream(listed)
+                  .filter(new Group(plan, counts.keys(), columns, matching).selected())
+                  .mapToLong(slot -> count.applyAsLong(slot) * (attributeGroups.countOf(slot) - 1))
+                  .sum());
     }
   }
 
@@ -229,6 +313,8 @@ public final class RangeScan {
 
   private void add(
       GroupId id,
+      RangeKeys keys,
+      boolean @Nullable [] passing,
       List<GroupColumn> columns,
       @Nullable BiConsumer<ScanGroup.Builder, KeyRanking> rows) {
     if (!plan.getZeros()
@@ -236,7 +322,7 @@ public final class RangeScan {
       return;
     }
     checkpoint.run();
-    Group group = new Group(plan, counts.keys(), columns, matching);
+    Group group = new Group(plan, keys, columns, passing);
     ScanGroup.Builder message = ScanGroup.newBuilder().setId(id);
     IntStream.range(0, plan.getOutputs()).forEach(column -> message.addSums(group.sum(column)));
     if (id.equals(GroupId.getDefaultInstance())) {
@@ -269,6 +355,9 @@ public final class RangeScan {
       response.setRevision(scan.period().added().stream().mapToLong(metric::revision).sum());
       metric.previousStartMillis().ifPresent(response::setPreviousStartMillis);
     }
-    return response.build();
+    // A changed attribute corrects every window.
+    return response
+        .setRevision(response.getRevision() + counts.attributes().revision(scan.attributes()))
+        .build();
   }
 }

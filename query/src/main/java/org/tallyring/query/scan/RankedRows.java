@@ -171,6 +171,19 @@ final class RankedRows {
     return merged;
   }
 
+  /** The rows of the slots that pass a test. They stay sorted. */
+  RankedRows only(IntPredicate passes) {
+    Builder rows = new Builder(plan, keys, size());
+    int[] moved = new int[size()];
+    for (int row = 0; row < size(); row++) {
+      moved[row] = passes.test(slots[row]) ? rows.add(this, row) : -1;
+    }
+    RankedRows kept = rows.build();
+    int[] order = sorted;
+    kept.sorted = order == null ? null : renumber(order, moved, kept.size());
+    return kept;
+  }
+
   private static int[] renumber(int[] rows, int[] numbers, int size) {
     int[] renumbered = new int[size];
     int next = 0;
@@ -220,7 +233,8 @@ final class RankedRows {
     return row -> compare(row, pivot, key, false);
   }
 
-  private int compare(int row, KeyRow pivot, byte[] key, boolean onlyValue) {
+  /** Compares a row with a pivot, whose key is given as an array too. */
+  int compare(int row, KeyRow pivot, byte[] key, boolean onlyValue) {
     int byValue = RowOrder.compare(plan.getAscending(), values[row], pivot.getValue());
     if (byValue != 0 || onlyValue) {
       return byValue;

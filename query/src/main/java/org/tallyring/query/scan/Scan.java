@@ -12,13 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.tallyring.proto.criterion.AttributeGrouping;
 import org.tallyring.proto.internal.v1.Condition;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
@@ -125,9 +130,34 @@ public final class Scan {
     return false;
   }
 
+  /** The part of {@code ScanPlan.by} that names labels. */
+  String byLabels() {
+    return plan.getByAttributesCount() == 0 ? plan.getBy() : String.join(",", labelsOf(plan));
+  }
+
+  /** The labels that a plan groups by. */
+  public static List<String> labelsOf(ScanPlanOrBuilder plan) {
+    return LabelGroups.names(plan.getBy()).stream()
+        .filter(by -> !plan.getByAttributesList().contains(by))
+        .toList();
+  }
+
+  /** Whether a plan filters or groups by attributes. */
+  public static boolean usesAttributes(ScanPlanOrBuilder plan) {
+    return plan.getAttributeFiltersCount() + plan.getByAttributesCount() > 0;
+  }
+
+  /** The attributes that it filters or groups by. */
+  Set<String> attributes() {
+    return Stream.concat(
+            plan.getAttributeFiltersList().stream().map(Filter::getName),
+            plan.getByAttributesList().stream().map(by -> AttributeGrouping.parse(by).name()))
+        .collect(Collectors.toSet());
+  }
+
   /** Whether the labelled counts of a metric are read. */
   public boolean readsLabels(String metric) {
-    return !plan.getBy().isEmpty()
+    return !byLabels().isEmpty()
         || plan.getColumnsList().stream()
             .anyMatch(column -> column.getMetric().equals(metric) && column.getFiltersCount() > 0);
   }
@@ -143,7 +173,8 @@ public final class Scan {
                 ? IntStream.of(0)
                 : IntStream.empty());
     return plan.getKind() != ScanPlan.Kind.KIND_EXTENT
-        && deciding.anyMatch(column -> plan.getColumns(column).getMetric().equals(metric));
+        && (usesAttributes(plan)
+            || deciding.anyMatch(column -> plan.getColumns(column).getMetric().equals(metric)));
   }
 
   /** Whether the result is one ranking of keys, which a {@link RankedView} can hold. */
@@ -156,7 +187,25 @@ public final class Scan {
    * ViewUpdate} can follow it.
    */
   public boolean isMaintainable() {
-    return isOneRanking()
+    return !usesAttributes(plan) && ranksByOneCount(plan);
+  }
+
+  /** Whether a plan is a {@linkplain #isMaintainable maintainable} one plus attribute filters. */
+  public static boolean filtersMaintainable(ScanPlanOrBuilder plan) {
+    return plan.getAttributeFiltersCount() > 0 && ranksByOneCount(plan);
+  }
+
+  /** The same scan without attribute filters. */
+  public Scan ofAllKeys() {
+    return new Scan(
+        plan.toBuilder().clearAttributeFilters().build(),
+        intervals().getFirst().width().calendar());
+  }
+
+  private static boolean ranksByOneCount(ScanPlanOrBuilder plan) {
+    return plan.getRankKeys()
+        && plan.getBy().isEmpty()
+        && plan.getSlicesCount() == 0
         && plan.getColumnsCount() == 1
         && !plan.getColumns(0).hasBaseline()
         && !plan.hasScoring()
@@ -165,7 +214,7 @@ public final class Scan {
         && plan.getPrefix().isEmpty()
         && plan.getContains().isEmpty()
         && plan.getSearch().isEmpty()
-        && period.subtracted().isEmpty();
+        && plan.getPeriod().getSubtractedCount() == 0;
   }
 
   /** The same scan of another time. */

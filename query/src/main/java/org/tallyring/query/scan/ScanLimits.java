@@ -1,9 +1,12 @@
 package org.tallyring.query.scan;
 
+import com.google.common.collect.ImmutableMap;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
+import java.util.Map;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.AttributedKey;
 import org.tallyring.proto.internal.v1.ProbePosition;
 import org.tallyring.proto.internal.v1.ScanGroupOrBuilder;
 import org.tallyring.proto.internal.v1.ScanPlan;
@@ -23,18 +26,27 @@ public final class ScanLimits {
   /** Maximum total size of the sketches in a result, in bytes. */
   private static final long MAX_SKETCH_BYTES = 32 << 20;
 
+  private static final long MAX_ATTRIBUTE_BYTES = 16 << 20;
+  private static final ImmutableMap<String, String> OF_GROUPS = ImmutableMap.of("limit", "groups");
+
+  private long attributeBytes;
   private long groups;
   private long rows;
   private long sketchBytes;
 
   /** The error of a query that exceeds a limit. */
   public static StatusRuntimeException exceeded(String limit) {
+    return exceeded(limit, Map.of());
+  }
+
+  private static StatusRuntimeException exceeded(String limit, Map<String, String> metadata) {
     return Errors.of(
         Status.Code.OUT_OF_RANGE,
         ErrorReason.ERROR_REASON_QUERY_LIMIT,
         "the query exceeds the limit of "
             + limit
-            + ". Add a filter, or use a shorter time, a longer step or a smaller k");
+            + ". Add a filter, or use a shorter time, a longer step or a smaller k",
+        metadata);
   }
 
   /**
@@ -55,9 +67,29 @@ public final class ScanLimits {
   public void add(int newGroups, int newRows) {
     groups += newGroups;
     rows += newRows;
-    if (groups > MAX_ROWS || rows > MAX_ROWS) {
-      throw exceeded("100,000 " + (groups > MAX_ROWS ? "groups" : "ranked keys"));
+    if (groups > MAX_ROWS) {
+      throw tooManyGroups();
     }
+    if (rows > MAX_ROWS) {
+      throw exceeded("100,000 ranked keys");
+    }
+  }
+
+  /** Counts the attributes that a row shows, and throws once they are too large. */
+  public void add(AttributedKey key) {
+    attributeBytes += key.getSerializedSize();
+    if (attributeBytes > MAX_ATTRIBUTE_BYTES) {
+      throw exceeded("16 MiB of shown attributes");
+    }
+  }
+
+  static StatusRuntimeException tooManyGroups() {
+    return exceeded("100,000 groups", OF_GROUPS);
+  }
+
+  /** Whether a scan has failed for the number of its groups. */
+  public static boolean hasTooManyGroups(Throwable failure) {
+    return Errors.metadataOf(failure).equals(OF_GROUPS);
   }
 
   /** The number of rows around some probes. */

@@ -4,8 +4,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.internal.v1.ValueRule;
 import org.tallyring.proto.namespace.Values;
@@ -80,6 +82,14 @@ final class ValueColumn {
           ValueChoice choice = sparse.get(slot);
           return choice == null ? Values.ABSENT : choice.value();
         };
+  }
+
+  /** Visits the slots that have a value. Not in mode {@code SUM}. */
+  void forEachSlot(IntConsumer visitor) {
+    IntStream.range(0, values.length)
+        .filter(slot -> values[slot] != Values.ABSENT)
+        .forEach(visitor);
+    sparse.keySet().forEach(visitor::accept);
   }
 
   /** The event time of the value of a key that has one. */

@@ -73,7 +73,7 @@ public final class ViewUpdate {
         : Optional.of(view.ranking.row(rows, 0).toBuilder().setSlot(slot).build());
   }
 
-  /** The new view. The arguments are those of {@link ScanResponse}. */
+  /** The new view, without attributes. The arguments are those of {@link ScanResponse}. */
   public RankedView finish(long revision, OptionalLong previousStartMillis) {
     int[] slots =
         hasValues() ? Arrays.stream(values.keys().toArray()).sorted().toArray() : deltas.slots();
@@ -91,7 +91,7 @@ public final class ViewUpdate {
             .clearPreviousStartMillis();
     previousStartMillis.ifPresent(summary::setPreviousStartMillis);
     summary.getGroupsBuilder(0).setKeys(ranking.size()).setSums(0, total);
-    return new RankedView(summary.build(), ranking);
+    return new RankedView(summary.build(), ranking, RangeAttributes.NONE);
   }
 
   private RankedRows apply(int[] slots, RankedRows before) {
@@ -121,33 +121,21 @@ public final class ViewUpdate {
   private Sum sum(RankedRows before, RankedRows after) {
     Aggregate total = new Aggregate();
     total.add(view.summary().getTotal());
-    for (long count : before.values) {
-      // The lowest count has no negation.
-      total.add(~count);
-      total.add(1);
-    }
-    Arrays.stream(after.values).forEach(total::add);
+    total.addAll(before.values, -1);
+    total.addAll(after.values, 1);
     return total.toProto();
   }
 
   private Sum chosen(RankedRows after, KeyRanking ranking) {
     Sum old = view.summary().getTotal();
-    Aggregate total = choose(after);
+    Aggregate total = Aggregate.chosenAmong(after, rule);
     if (rule == ValueRule.VALUE_RULE_LAST
         && after.size() > 0
         && total.toProto().getValue().getTimeMillis() == old.getValue().getTimeMillis()) {
       // A lower value with the same time may have replaced the chosen one.
-      return choose(ranking.rows()).toProto();
+      return Aggregate.chosenAmong(ranking.rows(), rule).toProto();
     }
     total.add(old);
     return total.toProto();
-  }
-
-  private Aggregate choose(RankedRows rows) {
-    Aggregate total = new Aggregate();
-    for (int row = 0; row < rows.size(); row++) {
-      total.offer(rule, rows.values[row], rows.timeMillis(row));
-    }
-    return total;
   }
 }

@@ -28,7 +28,8 @@ public final class EmptyResult {
     List<Filter> filters =
         request.getWhereList().stream()
             .filter(filter ->
-                filter.getOperator() == Filter.Operator.OPERATOR_IN
+                (filter.getOperator() == Filter.Operator.OPERATOR_IN
+                        || filter.getOperator() == Filter.Operator.OPERATOR_UNDER)
                     && filter.getValuesList().stream()
                         .anyMatch(value -> FilterText.integer(value).isEmpty()))
             .sorted(Comparator.comparing(Filter::getName))

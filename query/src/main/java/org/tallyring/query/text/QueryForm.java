@@ -21,38 +21,38 @@ import org.tallyring.query.plan.RequestChecks;
 public enum QueryForm {
   /** The top keys or label values. */
   TOP(
-      "window last at align start end where key prefix contains search except filter_scope by step top include score keys compare k order zeros ties"),
+      "window last at align start end where key prefix contains search except filter_scope by step top include show score keys compare k order zeros ties"),
   /** The sum over keys. */
   TOTAL(
       "window last at align start end where prefix contains search except by include score keys compare k order zeros ties"),
-  /** The count of one key. */
+  /** The count of one key, or those of the keys in the parameter {@code key}. */
   COUNT(
-      "window last at align start end where by include score compare k order zeros ties neighbors"),
+      "window last at align start end where by include show score compare k order zeros ties neighbors"),
   /** The rank of one key or label value, or the ranks of the keys in the parameter {@code key}. */
   RANK(
-      "window last at align start end where prefix contains search except by value step include score compare order zeros ties neighbors"),
+      "window last at align start end where prefix contains search except by value within levels step include show score compare order zeros ties neighbors"),
   /** A page of the whole ranking. */
   RANKING(
-      "window last at align start end where key prefix contains search except by include score keys compare order zeros ties page_size page_token offset"),
+      "window last at align start end where key prefix contains search except by include show score keys compare order zeros ties page_size page_token offset"),
   /** The counts of one key or of all, step by step. */
   SERIES(
-      "step window last at start end where prefix contains search except by include score keys compare k order zeros ties top expected"),
+      "step window last at start end where prefix contains search except by include show score keys compare k order zeros ties top expected"),
   /** The unusual hours or days of a key or of the total. */
   ANOMALIES("key step window last at start end where prefix contains search except k min_score"),
   /** The keys or label values that rise or fall most. */
   TRENDING(
-      "window at where prefix contains search except by include keys k order ties min_count baseline_hours"),
+      "window at where prefix contains search except by include show keys k order ties min_count baseline_hours"),
   /** Keys by their first and later active steps. */
   COHORTS("step window last at start end where prefix contains search except"),
   /** Keys that were active in several metrics in order. */
   FUNNEL("steps order window last at align start end where prefix contains search except"),
   /** Any query. */
   QUERY(
-      "metric key window last at align start end where prefix contains search except filter_scope by step top include score keys compare k order zeros ties rank_of ranks_of value neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
+      "metric key window last at align start end where prefix contains search except filter_scope by step top include show score keys compare k order zeros ties rank_of ranks_of within levels value neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
 
   /** The parameters that may be given more than once. */
   public static final ImmutableSet<String> REPEATABLE =
-      ImmutableSet.of("where", "include", "by", "key", "except", "ranks_of", "steps");
+      ImmutableSet.of("where", "include", "show", "by", "key", "except", "ranks_of", "steps");
 
   private static final Duration DEFAULT_SERIES_LENGTH = Duration.ofDays(1);
 
@@ -93,7 +93,9 @@ public enum QueryForm {
       }
       // A count is compared together with its rank.
       case COUNT -> {
-        if (RequestChecks.isCompared(request) && !grouped) {
+        if (request.getKeysCount() > 0) {
+          request.setEachKey(true);
+        } else if (RequestChecks.isCompared(request) && !grouped) {
           request.setRankOf(key);
         } else {
           request.addKeys(key);

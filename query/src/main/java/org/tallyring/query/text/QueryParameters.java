@@ -6,6 +6,7 @@ import com.google.protobuf.Timestamp;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -70,6 +71,9 @@ final class QueryParameters {
             scope -> request.setFilterScope(FilterScope.valueOf(constant("FILTER_SCOPE_", scope))));
     request.addAllBy(names("by")).addAllInclude(names("include")).addAllFunnel(names("steps"));
     text("step").ifPresent(this::step);
+    request.addAllShow(new LinkedHashSet<>(names("show")));
+    text("within").ifPresent(request::setWithin);
+    request.setAllLevels(choice("levels", "all").isPresent());
     request.setTopOverall(choice("top", "overall").isPresent());
     text("score").ifPresent(score -> parsed("score", () -> CriterionText.rankBy(score, request)));
     if (text("compare").equals(Optional.of("previous"))) {

@@ -1,5 +1,6 @@
 package org.tallyring.query.text;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Iterables;
 import com.google.protobuf.Timestamp;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.v1.AttributeValue;
 import org.tallyring.proto.v1.Baseline;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryRequest;
@@ -48,6 +50,9 @@ public final class ResultDocument {
     document.put("metric", response.getMetric());
     if (isOfOneKey() || isRank()) {
       document.put("id", (isRank() ? request.getRankOf() : request.getKeys(0)).toStringUtf8());
+    }
+    if (isOfOneKey()) {
+      details(document, response.getTotal());
     }
     if (response.hasBaseline()) {
       Baseline baseline = response.getBaseline();
@@ -157,7 +162,7 @@ public final class ResultDocument {
     }
     if (RequestChecks.isPaged(request) || request.getRanksOfCount() > 0) {
       document.put("total", narrowToInt(root.getKeys()));
-    } else if (response.hasTotalCount() && !request.hasTrend()) {
+    } else if (response.hasTotalCount() && !request.hasTrend() && !request.getEachKey()) {
       document.put("total_count", amounts.of(response.getTotalCount()));
     }
     if (request.getCountKeys()) {
@@ -186,6 +191,9 @@ public final class ResultDocument {
     fields.put("rank", narrowToInt(row.getRank()));
     fields.put("total", narrowToInt(group.getKeys()));
     counts(fields, row);
+    if (isRank()) {
+      details(fields, row);
+    }
     if (request.getComparePrevious()) {
       fields.put(
           "previous_rank", row.hasCompared() ? narrowToInt(row.getCompared().getRank()) : null);
@@ -267,14 +275,48 @@ public final class ResultDocument {
 
   private Map<String, @Nullable Object> item(QueryRow row) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-    fields.put(request.getRanksOfCount() > 0 ? "key" : "id", row.getKey().toStringUtf8());
+    boolean named = request.getRanksOfCount() > 0 || request.getEachKey();
+    fields.put(named ? "key" : "id", row.getKey().toStringUtf8());
     fields.put("count", amounts.of(row));
-    fields.put("rank", narrowToInt(row.getRank()));
+    if (!request.getEachKey()) {
+      fields.put("rank", narrowToInt(row.getRank()));
+    }
     measures(fields, row);
+    details(fields, row);
     if (row.hasCompared()) {
       fields.put("compared", compared(row, true));
     }
     return fields;
+  }
+
+  /** Adds the shown attributes of a key, and its ranks within their values. */
+  private void details(Map<String, @Nullable Object> fields, QueryRow row) {
+    if (request.getShowCount() > 0) {
+      Map<String, @Nullable Object> attributes = new LinkedHashMap<>();
+      for (String name : request.getShowList()) {
+        AttributeValue value = row.getAttributesMap().get(name);
+        attributes.put(
+            name,
+            value == null
+                ? null
+                : value.getList() ? List.copyOf(value.getValuesList()) : value.getValues(0));
+      }
+      fields.put("attributes", attributes);
+    }
+    if (!request.getWithin().isEmpty() && (!isRank() || RequestChecks.isRequested(request, row))) {
+      fields.put(
+          "within",
+          row.getWithinList().stream()
+              .map(rank ->
+                  ImmutableMap.of(
+                      "value",
+                      rank.getValue(),
+                      "rank",
+                      narrowToInt(rank.getRank()),
+                      "total",
+                      narrowToInt(rank.getTotal())))
+              .toList());
+    }
   }
 
   private Map<String, @Nullable Object> compared(QueryRow row, boolean ranked) {

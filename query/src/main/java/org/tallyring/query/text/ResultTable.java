@@ -12,6 +12,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.v1.AttributeValue;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
@@ -30,7 +31,7 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   private record Column(String name, Function<List<QueryRow>, Object> cell) {}
 
   public static ResultTable of(QueryRequest request, QueryResponse response) {
-    List<Column> columns = dimensions(response);
+    List<Column> columns = dimensions(request, response);
     if (RequestChecks.hasRankOfValue(request)) {
       columns.add(0, ofRow("rank", QueryRow::getRank));
     }
@@ -57,6 +58,9 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
     if (endsWithRank(request, response)) {
       columns.add(ofRow("rank", QueryRow::getRank));
     }
+    if (innermost == Dimension.Kind.KIND_KEY || request.getKeysCount() == 1) {
+      columns.addAll(details(request, innermost == Dimension.Kind.KIND_KEY));
+    }
     List<List<Object>> rows =
         paths(List.of(response.getTotal()), response.getDimensionsCount())
             .map(path -> columns.stream().map(column -> column.cell().apply(path)).toList())
@@ -79,7 +83,7 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
                 row -> paths(Stream.concat(path.stream(), Stream.of(row)).toList(), depth - 1));
   }
 
-  private static List<Column> dimensions(QueryResponse response) {
+  private static List<Column> dimensions(QueryRequest request, QueryResponse response) {
     Function<Timestamp, String> boundaries = MetadataFields.boundaries(response.getLabel());
     List<Column> columns = new ArrayList<>();
     for (int i = 0; i < response.getDimensionsCount(); i++) {
@@ -87,7 +91,9 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
       Dimension dimension = response.getDimensions(i);
       switch (dimension.getKind()) {
         case KIND_KEY -> {
-          columns.add(ofRow("rank", QueryRow::getRank));
+          if (!request.getEachKey()) {
+            columns.add(ofRow("rank", QueryRow::getRank));
+          }
           columns.add(ofRow("key", row -> row.getKey().toStringUtf8()));
         }
         case KIND_TIME ->
@@ -164,6 +170,37 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
     }
     if (request.getCountKeys() && ofGroups) {
       columns.add(ofRow("keys", QueryRow::getKeys));
+    }
+    return columns;
+  }
+
+  /** The shown attributes, which are in the rows of keys or else in the root, and the badges. */
+  private static List<Column> details(QueryRequest request, boolean ofKeyRows) {
+    List<Column> columns = new ArrayList<>();
+    for (String name : request.getShowList()) {
+      columns.add(
+          new Column(
+              name,
+              path ->
+                  String.join(
+                      ", ",
+                      (ofKeyRows ? path.getLast() : path.getFirst())
+                          .getAttributesOrDefault(name, AttributeValue.getDefaultInstance())
+                          .getValuesList())));
+    }
+    if (!request.getWithin().isEmpty()) {
+      columns.add(
+          ofRow(
+              "within",
+              row ->
+                  row.getWithinList().stream()
+                      .map(rank ->
+                          (rank.getRank() == 0
+                                  ? "not ranked"
+                                  : "#" + rank.getRank() + " of " + rank.getTotal())
+                              + " in "
+                              + rank.getValue())
+                      .collect(Collectors.joining(", "))));
     }
     return columns;
   }

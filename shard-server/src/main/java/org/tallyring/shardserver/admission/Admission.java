@@ -38,6 +38,7 @@ public final class Admission {
   private final SessionCheck sessions;
   private final MinimumCheck minimums;
   private final KeyLimitCheck keyLimit;
+  private final AttributeAdmission attributes;
   private final List<Check> checks;
 
   /** Recovered rows have counted before, so only what the range cannot apply rejects them. */
@@ -64,6 +65,9 @@ public final class Admission {
     sessions = new SessionCheck(dryRun, pipeline, rate, pipeline.now().millis());
     minimums = new MinimumCheck(dryRun, pipeline);
     keyLimit = new KeyLimitCheck(engine, quotas);
+    attributes =
+        new AttributeAdmission(
+            engine, pipeline, definitions, keyLimit, reservation.memory(), quotas, disks);
     MemoryCheck memory = new MemoryCheck(engine, pipeline, reservation, quotas);
     Check eventIds = new EventIdCheck(dryRun);
     checks =
@@ -208,12 +212,18 @@ public final class Admission {
 
   private void define(NamespaceDefinition namespace) {
     if (definitions.isNewer(namespace)) {
-      var _ =
-          pipeline.enqueue(
-              JournalEntry.newBuilder()
-                  .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
-                  .build());
+      var _ = pipeline.enqueue(entryOf(namespace));
     }
+  }
+
+  static JournalEntry entryOf(NamespaceDefinition namespace) {
+    return JournalEntry.newBuilder()
+        .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
+        .build();
+  }
+
+  public AttributeAdmission attributes() {
+    return attributes;
   }
 
   /** Must be called for every control entry, including those that admission queues. */

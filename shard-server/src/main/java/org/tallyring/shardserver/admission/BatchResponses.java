@@ -227,12 +227,16 @@ public final class BatchResponses {
     return newKeys(
         rows,
         ErrorReason.ERROR_REASON_NAMESPACE_FULL,
-        "namespace %s has reached its limit of %d keys. Delete keys, or raise %s"
-            .formatted(
-                namespace.getName(),
-                namespace.getLimits().getMaxKeys(),
-                NamespaceLimit.MAX_KEYS.text()),
+        keyLimitReached(namespace),
         LimitErrors.metadata(NamespaceLimit.MAX_KEYS));
+  }
+
+  static String keyLimitReached(NamespaceDefinition namespace) {
+    return "namespace %s has reached its limit of %d keys. Delete keys, or raise %s"
+        .formatted(
+            namespace.getName(),
+            namespace.getLimits().getMaxKeys(),
+            NamespaceLimit.MAX_KEYS.text());
   }
 
   private static RecordStreamResponse.Builder newKeys(

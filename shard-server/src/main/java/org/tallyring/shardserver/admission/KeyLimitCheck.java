@@ -18,8 +18,8 @@ import org.tallyring.shardserver.quota.Quotas;
 /** Enforces a namespace's limit on keys, counting the new keys of the batches in flight. */
 final class KeyLimitCheck implements Check {
 
-  /** The new keys of an in-flight batch. */
-  private record Arrival(Candidate batch, long namespaceUid, Set<ByteString> keys) {}
+  /** The new keys of an in-flight batch or update of attributes. */
+  private record Arrival(Object write, long namespaceUid, Set<ByteString> keys) {}
 
   /** The share of the limit that a metric with {@code when_full} leaves to the other metrics. */
   private static final double SPARE_SHARE = 0.1;
@@ -74,8 +74,7 @@ final class KeyLimitCheck implements Check {
       return batch.awaitSwaps(quotas, engine.dryRun());
     }
     if (room >= newKeys.size()) {
-      arrivals.add(new Arrival(batch, uid, newKeys));
-      arriving.computeIfAbsent(uid, none -> new HashSet<>()).addAll(newKeys);
+      add(new Arrival(batch, uid, newKeys));
       return null;
     }
     // The first keys will fit when the batch is retried without the others.
@@ -91,10 +90,45 @@ final class KeyLimitCheck implements Check {
     return batch.respond(BatchResponses.full(Arrays.copyOf(full, count), namespace));
   }
 
+  private void add(Arrival arrival) {
+    arrivals.add(arrival);
+    arriving.computeIfAbsent(arrival.namespaceUid, none -> new HashSet<>()).addAll(arrival.keys);
+  }
+
+  /**
+   * Reserves quota for as many new keys as fit, until the write is {@linkplain #release released}.
+   *
+   * @return the keys that do not fit
+   */
+  Set<ByteString> reserve(Object write, NamespaceDefinition namespace, List<ByteString> keys) {
+    long uid = namespace.getUid();
+    Set<ByteString> known = arriving.getOrDefault(uid, Set.of());
+    List<ByteString> fitting =
+        keys.stream().distinct().filter(key -> !known.contains(key)).toList();
+    long held = engine.stats().keys(uid) + known.size();
+    Set<ByteString> rejected = new HashSet<>();
+    // Another range may take the room between two attempts.
+    while (!fitting.isEmpty()) {
+      long room = quotas.of(uid).takeKeys(namespace.getLimits(), engine, held, fitting.size());
+      if (room >= fitting.size()) {
+        add(new Arrival(write, uid, Set.copyOf(fitting)));
+        break;
+      }
+      rejected.addAll(fitting.subList((int) room, fitting.size()));
+      fitting = fitting.subList(0, (int) room);
+    }
+    return rejected;
+  }
+
   @Override
   public void applied(Candidate batch) {
+    release(batch);
+  }
+
+  /** Ends the reservation of a write that has been applied. */
+  void release(Object write) {
     Arrival first = arrivals.peek();
-    if (first != null && first.batch().equals(batch)) {
+    if (first != null && first.write().equals(write)) {
       arrivals.remove();
       arriving.computeIfPresent(
           first.namespaceUid(),

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.audit;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.Optional;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.recording.BatchExpander;
+import org.tallyring.proto.v1.AttributeUpdate;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.LoggedBatch;
@@ -107,6 +109,13 @@ final class AuditMessages {
                   .addAllKeys(entry.getKeysDeleted().getKeysList())
                   .setMetric(entry.getKeysDeleted().getMetric())
                   .setPrefix(entry.getKeysDeleted().getPrefix()));
+      case ATTRIBUTES_SET ->
+          message
+              .getAttributesSetBuilder()
+              .setNamespaceUid(entry.getAttributesSet().getNamespaceUid())
+              .addAllKeys(
+                  Lists.transform(
+                      entry.getAttributesSet().getUpdatesList(), AttributeUpdate::getKey));
       case SOURCE_RESET ->
           message.setSourceReset(
               LoggedSourceReset.newBuilder()

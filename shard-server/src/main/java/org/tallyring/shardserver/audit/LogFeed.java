@@ -232,6 +232,7 @@ final class LogFeed {
               entry.getNamespaceDefined().getDefinition().getUid());
       case NAMESPACE_DELETED -> uids.contains(entry.getNamespaceDeleted().getNamespaceUid());
       case KEYS_DELETED -> uids.contains(entry.getKeysDeleted().getNamespaceUid());
+      case ATTRIBUTES_SET -> uids.contains(entry.getAttributesSet().getNamespaceUid());
       case SOURCE_RESET -> uids.contains(entry.getSourceReset().getNamespaceUid());
       // Only the first piece has the name.
       case NAMESPACE_RESTORED ->

@@ -11,10 +11,12 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
+import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -75,6 +77,16 @@ public final class RangeCorrections {
                   .addAllExamples(matches.examples()))
           .build();
     });
+  }
+
+  /** Journals and applies updates of attributes. */
+  public CompletableFuture<SetAttributesResponse> setAttributes(SetRangeAttributesRequest request) {
+    int rangeId = request.getRangeId();
+    RangeHandle range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
+    AttributeWrites.checkPart(request, ranges.rangeCount());
+    return range
+        .setAttributes(request)
+        .thenApply(response -> RangeOwners.served(rangeId, response));
   }
 
   /** Journals and applies one range's part of the reset of a source. */

@@ -18,7 +18,10 @@ import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.SetAttributesRequest;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.admission.Sender;
+import org.tallyring.shardserver.correction.AttributeWrites;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.read.CountsReader;
@@ -39,6 +42,7 @@ final class CounterEndpoint extends CounterServiceImplBase {
   private final CountsReader counts;
   private final SeriesReader series;
   private final SourcePositionsReader positions;
+  private final AttributeWrites attributes;
   private final Executor executor;
 
   /**
@@ -52,12 +56,14 @@ final class CounterEndpoint extends CounterServiceImplBase {
       CountsReader counts,
       SeriesReader series,
       SourcePositionsReader positions,
+      AttributeWrites attributes,
       Executor executor) {
     this.rows = rows;
     this.router = router;
     this.counts = counts;
     this.series = series;
     this.positions = positions;
+    this.attributes = attributes;
     this.executor = executor;
   }
 
@@ -79,6 +85,12 @@ final class CounterEndpoint extends CounterServiceImplBase {
   /** Serves {@link #recordStream} without decoding the batches; see {@link CounterBinding}. */
   StreamObserver<EncodedStreamRequest> receiveStream(StreamObserver<RecordStreamResponse> call) {
     return new RecordStreamHandler(router, (ServerCallStreamObserver<RecordStreamResponse>) call);
+  }
+
+  @Override
+  public void setAttributes(
+      SetAttributesRequest request, StreamObserver<SetAttributesResponse> call) {
+    Calls.respond(call, attributes.set(request));
   }
 
   @Override

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.correction.Corrections;
+import org.tallyring.shardserver.namespace.AttributeChecks;
 import org.tallyring.shardserver.namespace.DefinitionEdits;
 import org.tallyring.shardserver.namespace.FullMetricSwaps;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
@@ -112,7 +113,11 @@ final class NamespaceAdmin {
   private void bindDefinitionChanges() {
     returningDefinition(
         AdminServiceGrpc.getCreateNamespaceMethod(),
-        request -> editor.create(request.getNamespace()));
+        request -> {
+          AttributeChecks.requireFormat(
+              request.getNamespace().getAttributesList(), routing.watch.view());
+          return editor.create(request.getNamespace());
+        });
     admin.unary(
         AdminServiceGrpc.getDeleteNamespaceMethod(),
         request ->
@@ -121,11 +126,13 @@ final class NamespaceAdmin {
                 .thenApply(deleted -> DeleteNamespaceResponse.getDefaultInstance()));
     returningDefinition(
         AdminServiceGrpc.getUpdateNamespaceMethod(),
-        request ->
-            edit(
-                request.getNamespace(),
-                request.getDryRun(),
-                stored -> DefinitionEdits.update(stored, request)));
+        request -> {
+          AttributeChecks.requireFormat(request.getAttributesList(), routing.watch.view());
+          return edit(
+              request.getNamespace(),
+              request.getDryRun(),
+              stored -> DefinitionEdits.update(stored, request));
+        });
     returningDefinition(
         AdminServiceGrpc.getSetNamespaceLimitsMethod(),
         request ->

@@ -34,6 +34,7 @@ import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
 import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
+import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
 import org.tallyring.proto.internal.v1.SettleNamespaceResponse;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
@@ -46,6 +47,7 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.correction.RangeCorrections;
@@ -184,6 +186,12 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void deleteRangeKeys(
       DeleteRangeKeysRequest request, StreamObserver<DeleteRangeKeysResponse> call) {
     Calls.respond(call, corrections.delete(request));
+  }
+
+  @Override
+  public void setRangeAttributes(
+      SetRangeAttributesRequest request, StreamObserver<SetAttributesResponse> call) {
+    Calls.respond(call, corrections.setAttributes(request));
   }
 
   @Override

@@ -35,6 +35,7 @@ import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.correction.AttributeWrites;
 import org.tallyring.shardserver.correction.RangeCorrections;
 import org.tallyring.shardserver.event.EventWatches;
 import org.tallyring.shardserver.journal.SnapshotArchive;
@@ -186,6 +187,7 @@ public final class ShardServices implements AutoCloseable {
             counts,
             series,
             new SourcePositionsReader(routing.fanOut, namespaces),
+            new AttributeWrites(table, namespaces, owners, snapshotCalls),
             executor);
     var direct = new DirectCalls(calls.limit(), executor);
     directMethods =

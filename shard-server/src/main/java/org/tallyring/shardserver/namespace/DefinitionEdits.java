@@ -16,7 +16,7 @@ public final class DefinitionEdits {
 
   private DefinitionEdits() {}
 
-  /** Sets the durations that are present in a request. */
+  /** Sets the durations and adds the attributes that are present in a request. */
   public static NamespaceDefinition update(
       NamespaceDefinition stored, UpdateNamespaceRequest request) {
     NamespaceDefinition.Builder next = stored.toBuilder();
@@ -63,6 +63,7 @@ public final class DefinitionEdits {
     NamespaceDefinition.Builder next = stored.toBuilder();
     next.getMetricsBuilder(index).addLabels(label);
     MetricChecks.check(next.getMetricsList());
+    AttributeChecks.check(next.build());
     return next.build();
   }
 

@@ -98,6 +98,7 @@ public final class NamespaceEditor {
   public static void check(NamespaceDefinition definition) {
     NameChecks.check("namespace.name", definition.getName());
     MetricChecks.check(definition.getMetricsList());
+    AttributeChecks.check(definition);
     RuleChecks.check(definition);
     WebhookChecks.check(definition);
     DurationChecks.check(definition);
@@ -158,9 +159,9 @@ public final class NamespaceEditor {
   }
 
   /**
-   * Strips metrics, rules and webhooks that were added after creation from a stored definition.
-   * Otherwise a service that creates its namespace at every start would fail once an operator had
-   * added a threshold rule.
+   * Strips metrics, attributes, rules and webhooks that were added after creation from a stored
+   * definition. Otherwise a service that creates its namespace at every start would fail once an
+   * operator had added a threshold rule.
    */
   private static NamespaceDefinition withoutAdditions(
       NamespaceDefinition stored, NamespaceDefinition wanted) {
@@ -183,6 +184,9 @@ public final class NamespaceEditor {
     }
     NamespaceDefinition.Builder rest =
         stored.toBuilder().clearMetrics().addAllMetrics(wanted.getMetricsList());
+    if (stored.getAttributesList().containsAll(wanted.getAttributesList())) {
+      rest.clearAttributes().addAllAttributes(wanted.getAttributesList());
+    }
     if (wanted.getRulesCount() == 0) {
       rest.clearRules();
     }
@@ -240,6 +244,7 @@ public final class NamespaceEditor {
           }
           NamespaceDefinition changed = stored.toBuilder().addMetrics(metric).build();
           MetricChecks.check(changed.getMetricsList());
+          AttributeChecks.check(changed);
           DurationChecks.checkKeyTtl(changed);
           LimitChecks.checkMetricLimit(changed);
           return changed;

@@ -139,7 +139,9 @@ final class RuleChecks {
             filter.getName(),
             "a label of " + metric.getName() + ": " + String.join(", ", metric.getLabelsList()));
       }
-      if (FilterText.isOrdering(filter.getOperator()) || filter.getValuesCount() == 0) {
+      if (FilterText.isOrdering(filter.getOperator())
+          || filter.getOperator() == Filter.Operator.OPERATOR_UNDER
+          || filter.getValuesCount() == 0) {
         throw bad(
             "where", FilterText.format(filter), "=, !=, in or not in, with at least one value");
       }

@@ -23,12 +23,14 @@ import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.JournalCut;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.SnapshotStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.namespace.AttributeChecks;
 import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.peer.Calls;
 
@@ -62,6 +64,11 @@ public final class NamedSnapshots {
     this.watch = watch;
     this.store = store;
     this.archive = archive;
+  }
+
+  /** Rejects a snapshot of a namespace that some shard could not read. */
+  void requireFormat(NamespaceDefinition namespace) {
+    AttributeChecks.requireFormat(namespace.getAttributesList(), watch.view());
   }
 
   SnapshotArchive archive() {

@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.grpc.Status.Code;
 import java.util.List;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -17,7 +18,8 @@ final class SnapshotCompatibility {
 
   /**
    * Returns the definition under which a namespace serves a snapshot: its own, except that the swap
-   * of {@code when_full} follows the counts. Fails with SNAPSHOT_MISMATCH if there is none.
+   * of {@code when_full} follows the counts, and that it gains the attributes. Fails with
+   * SNAPSHOT_MISMATCH if there is none.
    */
   static NamespaceDefinition.Builder reconcile(
       NamespaceDefinition present, NamespaceDefinition saved) {
@@ -42,6 +44,11 @@ final class SnapshotCompatibility {
         }
       }
       result.addMetrics(target);
+    }
+    Namespaces.declareAttributes(result, saved.getAttributesList());
+    if (result.getAttributesCount() > AttributeRules.MAX_ATTRIBUTES) {
+      throw mismatch(
+          present, "the attributes", present.getAttributesList(), saved.getAttributesList());
     }
     return result;
   }

@@ -93,6 +93,7 @@ final class SnapshotImport {
       throw bad(partCount + " parts", "1.." + RangeTable.MAX_RANGE_COUNT);
     }
     NamespaceEditor.check(header.getNamespace());
+    snapshots.requireFormat(header.getNamespace());
     claimed =
         snapshots.claim(
             NamedSnapshot.newBuilder()

@@ -88,6 +88,7 @@ public final class SnapshotRestoration {
             ? snapshot.getNamespace().getName()
             : request.getNamespace();
     NameChecks.check("namespace", name);
+    snapshots.requireFormat(snapshot.getNamespace());
     Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
     NamespaceDefinition wanted =
         withOrigin(wanted(snapshot.getNamespace(), name, stored), snapshot);

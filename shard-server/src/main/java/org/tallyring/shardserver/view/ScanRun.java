@@ -89,6 +89,11 @@ final class ScanRun {
   private final BooleanSupplier cancelled;
   private final Scan scan;
 
+  /**
+   * The scan that a view holds: without the attribute filters, if they can select from its rows.
+   */
+  private final Scan viewed;
+
   /** The keys that are looked up or probed. */
   private final Map<Integer, Set<ByteString>> keysByRange = new HashMap<>();
 
@@ -112,15 +117,22 @@ final class ScanRun {
     uid = namespace.getUid();
     scan = new Scan(request.getPlan(), Namespaces.calendar(namespace));
     merge = new ScanMerge(request);
+    viewed =
+        Scan.filtersMaintainable(request.getPlan()) && hasMaintainedMetric()
+            ? scan.ofAllKeys()
+            : scan;
     KeyHash hash = new KeyHash(namespace.getName());
     for (ByteString key :
-        request.getRowOnly()
-            ? request.getPlan().getKeysList()
-            : Lists.transform(
-                request.getRows().getProbesList(), probe -> probe.getRow().getKey())) {
+        request.getRowOnly() ? request.getPlan().getKeysList() : probedKeys(request.getRows())) {
       int range = shard.table.rangeOf(hash.hash(key.toByteArray()));
       keysByRange.computeIfAbsent(range, absent -> new HashSet<>()).add(key);
     }
+  }
+
+  private static List<ByteString> probedKeys(RowSelection rows) {
+    return rows.hasWithin()
+        ? Lists.transform(rows.getWithin().getRowsList(), KeyRow::getKey)
+        : Lists.transform(rows.getProbesList(), probe -> probe.getRow().getKey());
   }
 
   CompletableFuture<ScanResponse> start() {
@@ -193,7 +205,7 @@ final class ScanRun {
     }
     boolean ofRanksOrPages = request.getReuse() || hasProbesOrPins();
     return ofRanksOrPages || isMaintained()
-        ? shard.views.demand(namespace, scan, ofRanksOrPages, now)
+        ? shard.views.demand(namespace, viewed, ofRanksOrPages, now)
         : null;
   }
 
@@ -202,18 +214,27 @@ final class ScanRun {
   }
 
   private boolean isMaintained() {
-    return scan.isMaintainable()
-        && Namespaces.metric(namespace, scan.plan().getColumns(0).getMetric())
-            .filter(metric ->
-                Values.areKeptBy(metric)
-                    || metric.hasFixedWindow()
-                    || metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET)
-            .isPresent();
+    return viewed.isMaintainable() && hasMaintainedMetric();
+  }
+
+  private boolean filtersView() {
+    return scan.plan().getAttributeFiltersCount() > viewed.plan().getAttributeFiltersCount();
+  }
+
+  private boolean hasMaintainedMetric() {
+    return Namespaces.metric(namespace, scan.plan().getColumns(0).getMetric())
+        .filter(metric ->
+            Values.areKeptBy(metric)
+                || metric.hasFixedWindow()
+                || metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET)
+        .isPresent();
   }
 
   private void plan(RangeHandle range, Views.@Nullable View view, long now) {
     Views.Part part = view == null ? null : reusable(range, view);
-    if (part != null && part.isFresh(now)) {
+    if (part != null && part.isFresh(now) && filtersView()) {
+      pending.add(() -> filterOnPool(part.moment()));
+    } else if (part != null && part.isFresh(now)) {
       plan(part.moment());
     } else if (view != null) {
       pending.add(() -> refresh(range, view, part));
@@ -225,6 +246,7 @@ final class ScanRun {
   private void plan(Views.Moment moment) {
     RowSelection rows = request.getRows();
     if (moment.ranking().isIndexed()
+        && !rows.hasWithin()
         && rows.getSkip() == 0
         && rows.getProbesCount() <= MAX_INLINE_PROBES
         && rows.getK() + rows.getProbesCount() * 2L * rows.getNeighbors() <= MAX_INLINE_ROWS) {
@@ -265,7 +287,7 @@ final class ScanRun {
       RangeHandle range, Views.View view, Views.@Nullable Part stale) {
     Views.Part part = reusable(range, view);
     if (part != null && !part.equals(stale)) {
-      return selectOnPool(part.moment());
+      return filterOnPool(part.moment());
     }
     CompletableFuture<Boolean> own = new CompletableFuture<>();
     CompletableFuture<Boolean> other = view.refreshes.putIfAbsent(range.rangeId(), own);
@@ -288,7 +310,11 @@ final class ScanRun {
   }
 
   private void planLookups(IntPredicate isWanted) {
-    Views.View view = shard.views.find(namespace, scan.plan().toBuilder().clearKeys().build());
+    ScanPlan.Builder ranking = scan.plan().toBuilder().clearKeys();
+    if (Scan.filtersMaintainable(ranking)) {
+      ranking.clearAttributeFilters();
+    }
+    Views.View view = shard.views.find(namespace, ranking.build());
     for (RangeHandle range : shard.ranges.all()) {
       if (isWanted.test(range.rangeId())) {
         pending.add(() -> view == null ? evaluate(range, null, 1) : lookUp(range, view));
@@ -306,7 +332,9 @@ final class ScanRun {
           List<KeyRow> rows =
               part == null || reads.lacking(uid, scan).isPresent()
                   ? null
-                  : reads.view(uid, part.view().scan(), this::checkpoint).rows(part.view(), keys);
+                  : reads
+                      .view(uid, part.view().scan(), this::checkpoint)
+                      .rows(part.view(), reads.passing(uid, scan, keys));
           return Optional.ofNullable(rows)
               .map(found ->
                   ScanResponse.newBuilder()
@@ -382,13 +410,13 @@ final class ScanRun {
       Views.Part previous = view.part(id, owner.getEpoch());
       Supplier<RangeView> refresh =
           reads
-              .view(uid, scan, this::checkpoint)
+              .view(uid, viewed, this::checkpoint)
               .refresh(previous == null ? null : previous.view());
       return () -> {
         Views.Part part = Views.Part.after(refresh.get(), owner, now, shard.clock.millis());
         scanned.addAndGet(part.view().refresh() == RangeView.Refresh.SCAN ? 1 : 0);
         shard.views.put(view, part);
-        select(part.moment());
+        selectFiltered(part.moment());
       };
     }
     RangeCounts counts = reads.freeze(uid, scan);
@@ -401,7 +429,7 @@ final class ScanRun {
       RangeScan evaluation = new RangeScan(scan, counts, this::checkpoint);
       if (scan.isOneRanking()
           && request.getPinId() != 0
-          && scan.plan().getKeysCount() >= request.getRows().getK()) {
+          && (scan.plan().getKeysCount() >= request.getRows().getK() || filtersView())) {
         select(new Views.Moment(owner, evaluation.view(), now));
       } else {
         deliver(
@@ -425,14 +453,37 @@ final class ScanRun {
     return CompletableFuture.runAsync(() -> timed(() -> select(moment)), this::onPool);
   }
 
+  /** Selects from a view of all keys, after the attribute filters that it lacks. */
+  private void selectFiltered(Views.Moment moment) {
+    if (!filtersView()) {
+      select(moment);
+    } else if (moment.ranking().hasAllLabels()) {
+      select(
+          new Views.Moment(
+              moment.range(),
+              moment.ranking().filteredBy(scan, request.getRows()),
+              moment.asOfMillis()));
+    } else {
+      // Only a scan shows whether these keys have the increments with unknown label values.
+      shard
+          .ranges
+          .find(moment.range().getRangeId())
+          .ifPresent(range -> pending.add(() -> evaluate(range, null, 1)));
+    }
+  }
+
+  private CompletableFuture<Void> filterOnPool(Views.Moment moment) {
+    return CompletableFuture.runAsync(() -> timed(() -> selectFiltered(moment)), this::onPool);
+  }
+
   private void select(Views.Moment moment) {
     if (request.getPinId() != 0 && !request.getPinned()) {
       shard.views.pin(uid, request.getPinId(), moment, shard.clock.millis());
     }
-    ScanGroup rows = moment.ranking().rows(request.getRows(), inRange(moment.range().getRangeId()));
+    List<ScanGroup> groups =
+        moment.ranking().groups(request.getRows(), inRange(moment.range().getRangeId()));
     synchronized (this) {
-      merge.add(
-          moment.ranking().summary(), List.of(moment.range()), moment.asOfMillis(), List.of(rows));
+      merge.add(moment.ranking().summary(), List.of(moment.range()), moment.asOfMillis(), groups);
     }
   }
 

@@ -33,6 +33,9 @@ record TargetDefinition(ArchiveCalls cluster, ReplayTarget target) {
                     .formatted(metric.getName()));
       }
     }
+    if (archived.getAttributesCount() > 0) {
+      target.notes().accept("an archive has no attributes of keys; import the catalog again");
+    }
     NamespaceDefinition existing =
         cluster
             .findDefinition(target.namespace())

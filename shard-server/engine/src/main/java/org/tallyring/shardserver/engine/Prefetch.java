@@ -101,6 +101,7 @@ public final class Prefetch {
           loadWithArchives(control.getNamespaceDefined().getDefinition().getUid());
       case KEYS_DELETED -> loadWithArchives(control.getKeysDeleted().getNamespaceUid());
       case RULE_CHECKED -> loadWithArchives(control.getRuleChecked().getNamespaceUid());
+      case ATTRIBUTES_SET -> load(control.getAttributesSet().getNamespaceUid());
       case SOURCE_RESET -> load(control.getSourceReset().getNamespaceUid());
       default -> {
         boolean ready = true;

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.AttributesSet;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.RuleChecked;
@@ -74,6 +75,7 @@ public final class RangeEngine {
   private final List<int[]> duplicateRows = new ArrayList<>();
   private final List<@Nullable RowResults> results = new ArrayList<>();
   private KeyMatches lastDeleted = KeyMatches.NONE;
+  private List<Integer> lastStaleUpdates = List.of();
 
   /**
    * Numbers the batches applied by this process. Used only to distinguish one batch from the next.
@@ -188,6 +190,7 @@ public final class RangeEngine {
         }
         delete(entry.getKeysDeleted());
       }
+      case ATTRIBUTES_SET -> setAttributes(entry.getAttributesSet());
       case TIME_RETURNED -> TimeReturns.apply(state, entry.getTimeReturned());
       case SOURCE_RESET -> reset(entry.getSourceReset());
       case BATCH_REJECTED ->
@@ -264,6 +267,22 @@ public final class RangeEngine {
       lastDeleted = KeyMatches.of(namespace, keys);
       removal.delete(namespace, keys, entry.getMetric());
     }
+  }
+
+  private void setAttributes(AttributesSet entry) {
+    NamespaceCounts namespace = state.namespaces.forWriting(entry.getNamespaceUid());
+    lastStaleUpdates =
+        namespace == null
+            ? List.of()
+            : namespace.attributesForWriting().apply(entry.getUpdatesList());
+  }
+
+  /**
+   * The indexes of the updates that the last {@link AttributesSet} entry skipped for their
+   * versions.
+   */
+  public List<Integer> lastStaleUpdates() {
+    return lastStaleUpdates;
   }
 
   /** Whether the range has deleted a namespace, so that its batches no longer count. */

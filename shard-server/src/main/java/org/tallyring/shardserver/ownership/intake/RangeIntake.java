@@ -17,7 +17,9 @@ import java.util.function.Supplier;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
+import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.admission.Admission;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
@@ -28,6 +30,7 @@ import org.tallyring.shardserver.clock.ShardClock.Reading;
 import org.tallyring.shardserver.disk.DiskShortage;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.history.Feature;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -112,6 +115,19 @@ public final class RangeIntake implements WritePipeline {
   public void submit(Submission submission) {
     returnTimeIfDue();
     waiting.add(new WaitingBatch(submission));
+  }
+
+  /** Admits and journals updates of attributes. Fails as {@link #append} does. */
+  public CompletableFuture<SetAttributesResponse> setAttributes(SetRangeAttributesRequest request) {
+    if (!Feature.ATTRIBUTES.isIn(journal.allowedFormat())) {
+      // The definition has attributes, so this shard is about to learn of the new format.
+      return CompletableFuture.failedFuture(
+          new JournalLostException("range " + rangeId + ": its storage format is changing"));
+    }
+    returnTimeIfDue();
+    WaitingAttributes write = new WaitingAttributes(request);
+    waiting.add(write);
+    return write.applied;
   }
 
   /** See {@link RangeClock#returnIfDue}. */
@@ -418,6 +434,46 @@ public final class RangeIntake implements WritePipeline {
                   applied.completeExceptionally(failure);
                 }
               });
+      return Attempt.DONE;
+    }
+
+    @Override
+    void reject(StatusRuntimeException error) {
+      applied.completeExceptionally(error);
+    }
+
+    @Override
+    void abandon() {
+      applied.completeExceptionally(new JournalLostException("range " + rangeId + ": lost"));
+    }
+  }
+
+  private final class WaitingAttributes extends PrefetchQueue.Write {
+    private final SetRangeAttributesRequest request;
+    private final CompletableFuture<SetAttributesResponse> applied = new CompletableFuture<>();
+
+    WaitingAttributes(SetRangeAttributesRequest request) {
+      super(engine.history().prefetch());
+      this.request = request;
+    }
+
+    @Override
+    boolean prepare() {
+      return admission.attributes().prefetch(request, prefetch);
+    }
+
+    @Override
+    Attempt admit() {
+      if (!prepare()) {
+        return Attempt.NEEDS_READS;
+      }
+      var _ =
+          admission
+              .attributes()
+              .submit(request)
+              .whenComplete((done, failure) -> prefetch.release())
+              .thenApply(applied::complete)
+              .exceptionally(applied::completeExceptionally);
       return Attempt.DONE;
     }
 

@@ -19,10 +19,12 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.clock.RangeTime;
@@ -235,6 +237,26 @@ public final class RangeHandle implements EventSource {
               throw rejected;
             }
             return failure == null ? reader.apply(open.engine()) : null;
+          });
+    });
+  }
+
+  /** Journals and applies updates of attributes; null if the range is not serving or is lost. */
+  public CompletableFuture<@Nullable SetAttributesResponse> setAttributes(
+      SetRangeAttributesRequest request) {
+    return dispatcher.onLoop(() -> {
+      ServingResources open = term.serving();
+      if (open == null || term.holdsWritesBack(open)) {
+        return CompletableFuture.completedFuture(null);
+      }
+      return open.intake()
+          .setAttributes(request)
+          .<@Nullable SetAttributesResponse>handle((response, failure) -> {
+            if (failure != null
+                && Errors.unwrap(failure) instanceof StatusRuntimeException rejected) {
+              throw rejected;
+            }
+            return response;
           });
     });
   }

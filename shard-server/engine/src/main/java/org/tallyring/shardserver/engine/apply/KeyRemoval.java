@@ -6,6 +6,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Sampling;
+import org.tallyring.shardserver.engine.attribute.KeyAttributes;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.range.EngineState;
@@ -66,9 +67,13 @@ public final class KeyRemoval {
     KeyActivity activity = namespace.activity();
     int day = expiryDay(namespace);
     if (activity != null && day > expiryDayBefore && state.history.isEnabled()) {
-      KeySelection idle = KeySelection.idleBefore(day, activity, namespace.keys());
+      KeySelection idle = KeySelection.idleBefore(day, activity, namespace);
       if (idle.size() > 0) {
+        // A product that sells again after a pause must still be in its category.
+        KeyAttributes attributes = namespace.attributes();
+        Runnable keepAttributes = attributes == null ? () -> {} : attributes.save(idle.slots());
         delete(namespace, idle, "");
+        keepAttributes.run();
       }
     }
   }
@@ -141,6 +146,10 @@ public final class KeyRemoval {
     KeyActivity activity = namespace.activity();
     if (activity != null) {
       activity.forget(slots);
+    }
+    KeyAttributes attributes = namespace.attributes();
+    if (attributes != null) {
+      attributes.remove(slots);
     }
   }
 }

@@ -8,10 +8,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.BatchRejected;
+import org.tallyring.proto.v1.AttributeUpdate;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RowResults;
 import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.shardserver.engine.attribute.KeyAttributes;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
@@ -184,6 +186,23 @@ public final class DryRun {
     return namespace != null
         && rows.length <= namespace.keys().reusableSlots()
         && rows.length == rowsOfNewKeys(definition, columns).length;
+  }
+
+  /** Whether an update of attributes would add its key. */
+  public boolean addsKey(long namespaceUid, AttributeUpdate update) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return KeyAttributes.needsKey(update)
+        && (namespace == null
+            || namespace.keys().slotOf(update.getKey().toByteArray()) == KeyTable.NO_SLOT);
+  }
+
+  /** Whether an update of attributes would add its key, or a value that no key has. */
+  public boolean grows(long namespaceUid, AttributeUpdate update) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    KeyAttributes attributes = namespace == null ? null : namespace.attributes();
+    return attributes == null
+        ? KeyAttributes.needsKey(update)
+        : addsKey(namespaceUid, update) || attributes.addsValue(update);
   }
 
   /** See {@link KeyActivity#laterDays}; empty without a key TTL. */

@@ -100,7 +100,7 @@ public final class SlotIndex {
   }
 
   /** Removes a slot, which must be present under this tag. */
-  void remove(int tag, int slot) {
+  public void remove(int tag, int slot) {
     int segment = segmentOf(tag);
     long[] entries = segments[segment];
     int mask = entries.length - 1;

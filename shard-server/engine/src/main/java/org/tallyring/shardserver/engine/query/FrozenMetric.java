@@ -61,7 +61,7 @@ final class FrozenMetric implements MetricCells {
   private final Set<Filter> ofExemptValues = new HashSet<>();
   private final Set<Filter> ofAdmittedValues = new HashSet<>();
 
-  /** The index in the plan of each key that it names, by slot; null if it reads all keys. */
+  /** The index of each key that the plan names or selects, by slot; null if it reads all keys. */
   private final @Nullable Map<Integer, Integer> named;
 
   /**

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.query.scan.AttributeFilters;
 import org.tallyring.query.scan.MetricCells;
+import org.tallyring.query.scan.RangeAttributes;
 import org.tallyring.query.scan.RangeCounts;
 import org.tallyring.query.scan.RangeKeys;
 import org.tallyring.query.scan.Scan;
@@ -30,9 +33,16 @@ final class FrozenRange implements RangeCounts {
   private final RangeKeys stored;
   private final Map<String, FrozenMetric> metrics = new HashMap<>();
 
-  /** By slot, the index in the plan of each named key that the range holds. */
+  /** By slot, the index of each named or selected key that the range holds. */
   private final Map<Integer, Integer> indexes = new HashMap<>();
 
+  /**
+   * The slots of the named keys, or of the few that pass the attribute filters. Only these are
+   * read, and numbered by their indexes. Null if all keys are read.
+   */
+  private final int @Nullable [] selected;
+
+  private final RangeAttributes attributes;
   private @Nullable RangeKeys keys;
 
   FrozenRange(NamespaceCounts namespace, Scan scan) {
@@ -40,10 +50,20 @@ final class FrozenRange implements RangeCounts {
     KeyTable table = namespace.keys();
     stored = keysOf(namespace);
     List<ByteString> named = scan.plan().getKeysList();
-    for (int index = 0; index < named.size(); index++) {
-      indexes.put(table.slotOf(named.get(index).toByteArray()), index);
+    RangeAttributes all = namespace.frozenAttributes();
+    selected =
+        named.isEmpty()
+            ? new AttributeFilters(scan.plan().getAttributeFiltersList(), all)
+                .fewSlots(table.size())
+            : named.stream().mapToInt(key -> table.slotOf(key.toByteArray())).toArray();
+    attributes = selected == null ? all : all.select(selected);
+    for (int index = 0; selected != null && index < selected.length; index++) {
+      indexes.put(selected[index], index);
     }
     indexes.remove(KeyTable.NO_SLOT);
+    if (scan.plan().getKind() == ScanPlan.Kind.KIND_ATTRIBUTES) {
+      return;
+    }
     for (String name : scan.bounds().keySet()) {
       MetricCounts counts = namespace.metric(name);
       if (counts != null && !counts.strategy().usesSlots() && scan.needsEveryKey(name)) {
@@ -53,7 +73,7 @@ final class FrozenRange implements RangeCounts {
         metrics.put(
             name,
             new FrozenMetric(
-                namespace, counts, scan, named.isEmpty() ? null : indexes, this::keys));
+                namespace, counts, scan, selected == null ? null : indexes, this::keys));
       }
     }
   }
@@ -75,6 +95,9 @@ final class FrozenRange implements RangeCounts {
   private RangeKeys visibleKeys() {
     if (scan.plan().getKeysCount() > 0) {
       return RangeKeys.of(scan.plan().getKeysList(), Set.copyOf(indexes.values())::contains);
+    }
+    if (selected != null) {
+      return stored.select(selected);
     }
     FrozenMetric ranked = metrics.get(scan.plan().getColumns(0).getMetric());
     if (ranked == null || ranked.kind() != MetricCells.Kind.HEAVY_HITTERS) {
@@ -114,6 +137,16 @@ final class FrozenRange implements RangeCounts {
   @Override
   public @Nullable MetricCells metric(String name) {
     return metrics.get(name);
+  }
+
+  @Override
+  public RangeAttributes attributes() {
+    return attributes;
+  }
+
+  @Override
+  public int storedSlot(int slot) {
+    return selected == null ? slot : selected[slot];
   }
 
   private record StoredKeys(KeyStore store, int size, boolean evictable) implements RangeKeys {

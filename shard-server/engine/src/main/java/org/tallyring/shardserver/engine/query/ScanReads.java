@@ -1,9 +1,12 @@
 package org.tallyring.shardserver.engine.query;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.tallyring.query.scan.AttributeFilters;
 import org.tallyring.query.scan.RangeCounts;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.shardserver.engine.range.EngineState;
@@ -72,6 +75,7 @@ public final class ScanReads {
             bounds.forEach(bound -> versions.add(counts.reads().version(bound)));
           }
         });
+
     return versions;
   }
 
@@ -82,6 +86,19 @@ public final class ScanReads {
    */
   public ViewReads view(long namespaceUid, Scan scan, Runnable checkpoint) {
     return new ViewReads(this, namespaceUid, state.namespaces.get(namespaceUid), scan, checkpoint);
+  }
+
+  /** Those of some keys that pass the attribute filters of a scan. */
+  public List<ByteString> passing(long namespaceUid, Scan scan, List<ByteString> keys) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    if (namespace == null || scan.plan().getAttributeFiltersCount() == 0) {
+      return keys;
+    }
+    IntPredicate filters =
+        new AttributeFilters(scan.plan().getAttributeFiltersList(), namespace.frozenAttributes());
+    return keys.stream()
+        .filter(key -> filters.test(namespace.keys().slotOf(key.toByteArray())))
+        .toList();
   }
 
   /**

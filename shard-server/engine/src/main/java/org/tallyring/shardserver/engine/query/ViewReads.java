@@ -16,6 +16,7 @@ import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.v1.Filter;
+import org.tallyring.query.scan.RangeAttributes;
 import org.tallyring.query.scan.RangeCounts;
 import org.tallyring.query.scan.RangeKeys;
 import org.tallyring.query.scan.RangeScan;
@@ -98,12 +99,15 @@ public final class ViewReads {
     List<CountsVersion> version = reads.version(uid, scan);
     RangeView.Mark mark =
         metric != null && isExact(metric, scan) ? mark(metric, revision(metric)) : null;
-    // An increment of any metric and time can add a key whose count is 0 here.
+    // An increment of any metric and time can add a key whose count is 0 here, and the version
+    // does not cover attributes.
     if (previous != null
         && hasSameTime(previous)
         && !scan.plan().getZeros()
+        && !Scan.usesAttributes(scan.plan())
         && version.equals(previous.version())) {
-      return () -> new RangeView(scan, previous.ranking(), RangeView.Refresh.NONE, mark, version);
+      RankedView same = previous.ranking().with(attributes());
+      return () -> new RangeView(scan, same, RangeView.Refresh.NONE, mark, version);
     }
     Supplier<RankedView> scanned = freeze(scan);
     return () -> new RangeView(scan, scanned.get(), RangeView.Refresh.SCAN, mark, version);
@@ -123,6 +127,10 @@ public final class ViewReads {
       }
     }
     return rows;
+  }
+
+  private RangeAttributes attributes() {
+    return namespace == null ? RangeAttributes.NONE : namespace.frozenAttributes();
   }
 
   private boolean hasSameTime(RangeView view) {
@@ -170,10 +178,11 @@ public final class ViewReads {
             ? RangeView.Refresh.MANY_CHANGES
             : slides || changes.size() > 0 ? RangeView.Refresh.FEW_CHANGES : RangeView.Refresh.NONE;
     Supplier<ViewUpdate> replayed = replay(previous, changes, KeyTable.NO_SLOT);
+    RangeAttributes attributes = attributes();
     return () -> {
       ViewUpdate update = replayed.get();
       slide.accept(update);
-      RankedView ranking = update.finish(mark.revision(), previousStart);
+      RankedView ranking = update.finish(mark.revision(), previousStart).with(attributes);
       boolean same = !slides && ranking.hasRowsOf(previous.ranking());
       return new RangeView(scan, ranking, refresh, mark, same ? previous.version() : null);
     };

@@ -77,6 +77,8 @@ public final class NamespaceMerge {
     switch (piece.getContentCase()) {
       case NAMESPACE -> addHead(piece.getNamespace());
       case KEYS -> KeyPieces.read(namespace, piece.getKeys(), ttlStartMillis);
+      case ATTRIBUTE -> AttributePieces.read(namespace, piece.getAttribute());
+      case ATTRIBUTE_VERSIONS -> AttributePieces.read(namespace, piece.getAttributeVersions());
       case EVENT_IDS -> addEventIds(piece.getEventIds());
       case SOURCES -> piece.getSources().getPositionsList().forEach(namespace.sources()::restore);
       case BUCKET -> addBucket(piece.getBucket());

@@ -120,6 +120,9 @@ public final class NamespaceSplit {
     switch (piece.getContentCase()) {
       case NAMESPACE -> addHead(piece.getNamespace());
       case KEYS -> addKeys(piece.getKeys());
+      case ATTRIBUTE -> AttributePieces.split(piece.getAttribute(), targets, table, home, sink);
+      case ATTRIBUTE_VERSIONS ->
+          AttributePieces.split(piece.getAttributeVersions(), targets, table, sink);
       case EVENT_IDS -> addEventIds(piece.getEventIds());
       case SOURCES -> new SourceSplit(name, table, sink).add(piece.getSources(), origin());
       case BUCKET -> addBucket(piece.getBucket());

@@ -135,6 +135,9 @@ public final class SnapshotReader {
       case PAGES -> readPages(currentNamespace(), piece.getPages());
       case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
       case METRIC_DELETIONS -> KeyPieces.read(currentNamespace(), piece.getMetricDeletions());
+      case ATTRIBUTE -> AttributePieces.read(currentNamespace(), piece.getAttribute());
+      case ATTRIBUTE_VERSIONS ->
+          AttributePieces.read(currentNamespace(), piece.getAttributeVersions());
       case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
       case SOURCES ->
           piece.getSources().getPositionsList().forEach(currentNamespace().sources()::restore);

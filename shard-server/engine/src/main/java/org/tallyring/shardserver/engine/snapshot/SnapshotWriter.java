@@ -20,6 +20,8 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotRestore;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.internal.v1.SnapshotSources;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.attribute.KeyAttributes;
 import org.tallyring.shardserver.engine.bucket.BucketPages;
 import org.tallyring.shardserver.engine.bucket.FrozenPage;
 import org.tallyring.shardserver.engine.bucket.MetricBuckets;
@@ -129,8 +131,11 @@ public final class SnapshotWriter {
       CapturedSnapshot.Parts parts,
       RangeCheckpoint checkpoint) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
-    writer.writeHead(
-        state, Math.min(state.history.format(), StorageFormat.OLDEST_WRITTEN), Set.of());
+    int format =
+        StorageFormat.ofBackup(
+            Objects.requireNonNullElse(
+                held.definition(), NamespaceDefinition.getDefaultInstance()));
+    writer.writeHead(state, Math.min(state.history.format(), format), Set.of());
     writer.writeHeld(state, held, maxChunkBytes);
     return new CapturedSnapshot(parts, maxChunkBytes);
   }
@@ -246,6 +251,12 @@ public final class SnapshotWriter {
     writeSources(namespace.sources().stored());
     KeyPieces keys = new KeyPieces(namespace, !wholeRange);
     parts.later(pieces -> keys.write(maxContentBytes, pieces));
+    KeyAttributes attributes = namespace.attributes();
+    if (attributes != null) {
+      KeyAttributes.Frozen frozen = attributes.frozen();
+      int slots = namespace.keys().size();
+      parts.later(pieces -> AttributePieces.write(frozen, slots, maxContentBytes, pieces));
+    }
     EventIds eventIds = namespace.eventIds();
     if (eventIds != null) {
       FrozenEventIds frozenIds =

@@ -38,8 +38,8 @@ import org.tallyring.topology.window.WindowLevel;
  *
  * <p>Equal states write equal snapshots regardless of flushes, so piece digests are compared first.
  * Only if those differ are the states compared in detail, by key, because slots may differ. Events,
- * values, individual event ids and sketch registers are covered only by the digests, so at least
- * one difference is always reported.
+ * values, attributes, individual event ids and sketch registers are covered only by the digests, so
+ * at least one difference is always reported.
  */
 public final class StateComparison {
 

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
@@ -95,11 +96,17 @@ public final class KeyActivity {
     return later;
   }
 
-  /** The live keys whose last activity is before {@code day}. */
-  BitSet idleBefore(int day, KeyTable keys) {
+  /**
+   * The live keys whose last activity is before {@code day}.
+   *
+   * @param stays whether a key without any activity has a reason to exist
+   */
+  BitSet idleBefore(int day, KeyTable keys, IntPredicate stays) {
     BitSet idle = new BitSet();
     for (int slot = 0; slot < keys.size(); slot++) {
-      if ((slot >= days.length || days[slot] < day) && keys.isLive(slot)) {
+      if ((slot >= days.length || days[slot] < day)
+          && keys.isLive(slot)
+          && !(isUntracked(slot) && stays.test(slot))) {
         idle.set(slot);
       }
     }

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.DeletedNames;
 import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.shardserver.engine.attribute.KeyAttributes;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
@@ -101,9 +102,14 @@ public record KeySelection(
     return found;
   }
 
-  /** The keys that have had no increment on a UTC day or later. */
-  public static KeySelection idleBefore(int day, KeyActivity activity, KeyTable keys) {
-    BitSet slots = activity.idleBefore(day, keys);
+  /**
+   * The keys that have had no increment on a UTC day or later, unless they have only attributes.
+   */
+  public static KeySelection idleBefore(int day, KeyActivity activity, NamespaceCounts namespace) {
+    KeyTable keys = namespace.keys();
+    KeyAttributes attributes = namespace.attributes();
+    BitSet slots =
+        activity.idleBefore(day, keys, slot -> attributes != null && attributes.hasAny(slot));
     Predicate<ByteString> matches =
         key -> {
           int slot = keys.slotOf(key.toByteArray());

@@ -11,6 +11,9 @@ import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
+import org.tallyring.query.scan.RangeAttributes;
+import org.tallyring.shardserver.engine.attribute.KeyAttributes;
+import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.bucket.MetricBuckets;
 import org.tallyring.shardserver.engine.bucket.StateSize;
 import org.tallyring.shardserver.engine.deduplication.EventId;
@@ -65,6 +68,9 @@ public final class NamespaceCounts {
   /** Null without a key TTL. */
   private @Nullable KeyActivity activity;
 
+  /** Null until the first update of attributes. */
+  private @Nullable KeyAttributes attributes;
+
   private final NamespaceFiles files = new NamespaceFiles(this);
   private Runnable onResize = () -> {};
 
@@ -95,6 +101,24 @@ public final class NamespaceCounts {
   /** When each key was last active; null without a key TTL. */
   public @Nullable KeyActivity activity() {
     return activity;
+  }
+
+  /** The attributes of the keys, or null if none has been set. */
+  public @Nullable KeyAttributes attributes() {
+    return attributes;
+  }
+
+  /** The attributes of the keys, created if absent. */
+  public KeyAttributes attributesForWriting() {
+    if (attributes == null) {
+      attributes = new KeyAttributes(keys);
+    }
+    return attributes;
+  }
+
+  /** The attributes as of now, for any thread. */
+  public RangeAttributes frozenAttributes() {
+    return attributes == null ? RangeAttributes.NONE : attributes.frozen();
   }
 
   public MetricTable metricTable() {
@@ -286,12 +310,13 @@ public final class NamespaceCounts {
     return history;
   }
 
-  /** The approximate heap size of the keys, and of the namespace itself. */
+  /** The approximate heap size of the keys with their attributes, and of the namespace itself. */
   public long keyBytes() {
     return EMPTY_BYTES
         + (long) ZONE_CHANGE_BYTES * definition().getTimeZone().getChangeSecondsCount()
         + keys.bytes()
         + deletedKeys.bytes()
+        + (attributes == null ? 0 : attributes.bytes())
         + (activity == null ? 0 : activity.bytes());
   }
 
