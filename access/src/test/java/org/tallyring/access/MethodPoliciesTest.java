@@ -111,6 +111,7 @@ final class MethodPoliciesTest {
       CounterService/GetSourcePositions: write:shop admin:shop write:* admin:* peer
       CounterService/Record: ingest:shop write:shop admin:shop write:* admin:* peer
       CounterService/RecordStream: ingest:shop write:shop admin:shop write:* admin:* peer
+      CounterService/SetAttributes: write:shop admin:shop write:* admin:* peer
       QueryService/Query: read:shop admin:shop read:* admin:* peer
       QueryService/WatchQuery: read:shop admin:shop read:* admin:* peer
       RangeService/AnnounceSnapshot: peer
@@ -125,6 +126,7 @@ final class MethodPoliciesTest {
       RangeService/QuerySeries: peer
       RangeService/RecordForwarded: peer
       RangeService/ResetRangeSource: peer
+      RangeService/SetRangeAttributes: peer
       RangeService/SettleNamespace: peer
       RangeService/StageNamespace: peer
       RangeService/TellTime: peer

@@ -12,6 +12,7 @@ import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.DecidingWrites;
 import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
+import org.tallyring.systemtests.chaos.MovingProducts;
 import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.RestBatches;
@@ -64,6 +65,7 @@ final class ChaosIT {
         RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
         RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
+        MovingProducts moving = new MovingProducts(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
       run.gapMargins(GAP_MARGIN, GAP_MARGIN);
       run.awaitWarm();
@@ -79,6 +81,7 @@ final class ChaosIT {
       recovered.finish();
       batches.finish();
       deciding.finish();
+      moving.finish();
     }
   }
 }

@@ -278,7 +278,8 @@ final class ExpansiveRequestsIT {
   }
 
   private int status(HttpClient client, String method, String target, String body) {
-    boolean gzip = random.nextBoolean() && target.matches("/v1/(track|batch|b|.*/events)");
+    boolean gzip =
+        random.nextBoolean() && target.matches("/v1/(track|batch|b|.*/events|.*/attributes)");
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (OutputStream output = gzip ? new GZIPOutputStream(bytes) : bytes) {
       output.write(body.getBytes(US_ASCII));

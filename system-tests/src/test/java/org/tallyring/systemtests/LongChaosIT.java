@@ -21,6 +21,7 @@ import org.tallyring.systemtests.chaos.Fault;
 import org.tallyring.systemtests.chaos.GeneratedTraffic;
 import org.tallyring.systemtests.chaos.IdleTenants;
 import org.tallyring.systemtests.chaos.MixedTraffic;
+import org.tallyring.systemtests.chaos.MovingProducts;
 import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.ReplayedTraffic;
@@ -88,10 +89,11 @@ final class LongChaosIT {
         RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
         RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
+        MovingProducts moving = new MovingProducts(cluster, seed);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.quietPeriod(quietPeriod);
       run.gapMargins(GAP_MARGIN, RESTART_GAP_MARGIN);
-      run.aroundFullDisks(deciding::suspendDuring);
+      run.aroundFullDisks(fault -> deciding.suspendDuring(() -> moving.suspendDuring(fault)));
       run.awaitWarm();
       long end = System.nanoTime() + duration.toNanos();
       BooleanSupplier continues =
@@ -118,6 +120,7 @@ final class LongChaosIT {
           recovered::finish,
           batches::finish,
           deciding::finish,
+          moving::finish,
           tenants::finish);
     } finally {
       disks.forEach(SmallDisk::close);

@@ -85,6 +85,10 @@ final class UpgradeIT {
       cluster.holdFormat(true);
       cluster.replace(cluster.names(), null);
       awaitStatus(cluster, "the storage format is held at " + PreviousRelease.STORAGE_FORMAT);
+      String catalog =
+          "{\"name\":\"catalog\",\"metrics\":[\"sold\"],\"attributes\":[\"category\"]}";
+      assertThat(cluster.api().post("/v1/namespaces", catalog).body().path("reason").asText())
+          .isEqualTo("UPGRADE_REQUIRED");
       assertThat(cluster.tally().run("upgrade", "finalize").exitCode()).isZero();
       awaitStatus(cluster, "format " + StorageFormat.LATEST);
       // These writes switch the ranges, whose journals then have both formats.

@@ -108,7 +108,10 @@ final class DescriptionTest {
   void documentedBodyFieldsMatchTheAcceptedOnes(String method, String path, JsonNode operation)
       throws Exception {
     JsonNode schema = resolve(operation.at("/requestBody/content/application~1json/schema"));
-    if (schema.isMissingNode() || schema.path("additionalProperties").booleanValue()) {
+    // A shard decides the outcome of invalid attributes, so AttributesIT checks their fields.
+    if (schema.isMissingNode()
+        || schema.path("additionalProperties").booleanValue()
+        || path.endsWith("/attributes")) {
       return;
     }
     List<String> names = new ArrayList<>();

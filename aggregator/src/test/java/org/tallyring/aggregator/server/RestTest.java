@@ -129,7 +129,7 @@ final class RestTest {
         "/top-k?window=hour&k=99999999999  | BAD_K         | k: 99999999999 (expected: 1..1000)",
         "/top-k?window=hour&k=             | BAD_PARAMETER | k: no value (expected: a value in percent-encoded UTF-8)",
         "/top-k?window=hour&k=1&k=2        | BAD_PARAMETER | k: given more than once",
-        "/top-k?window=hour&limit=3        | BAD_PARAMETER | limit: unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, key, prefix, contains, search, except, filter_scope, by, step, top, include, score, keys, compare, k, order, zeros, ties, allow_partial, require_complete, format, spreadsheet, numbers)",
+        "/top-k?window=hour&limit=3        | BAD_PARAMETER | limit: unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, key, prefix, contains, search, except, filter_scope, by, step, top, include, show, score, keys, compare, k, order, zeros, ties, allow_partial, require_complete, format, spreadsheet, numbers)",
         "/top-k?window=hour&last=24h       | BAD_WINDOW    | last: 24h (expected: either last or window, not both)",
         "/top-k?last=0                     | BAD_WINDOW    | last: 0 (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=59s                   | BAD_WINDOW    | last: PT59S (expected: 1m, the metric's base resolution, to 400 days)",
@@ -151,7 +151,7 @@ final class RestTest {
         "/top-k?window=hour&at=0000-01-01T00:00:00Z  | BAD_WINDOW | at: 0000-01-01T00:00:00Z (expected: current, sealed or a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07, 2012-07-04T07:15:00Z or the epoch milliseconds 1341386100000)",
         "/top-k?window=hour&require_complete=yes | BAD_PARAMETER | require_complete: yes (expected: true or false)",
         "/top-k?window=hour&namespace=%FF  | BAD_PARAMETER | namespace: no value (expected: a value in percent-encoded UTF-8)",
-        "/v1/namespaces/default/metrics/clicks/top-k?window=hour&metric=x | BAD_PARAMETER | metric: unknown parameter (expected: window, last, at, align, start, end, where, key, prefix, contains, search, except, filter_scope, by, step, top, include, score, keys, compare, k, order, zeros, ties, allow_partial, require_complete, format, spreadsheet, numbers)",
+        "/v1/namespaces/default/metrics/clicks/top-k?window=hour&metric=x | BAD_PARAMETER | metric: unknown parameter (expected: window, last, at, align, start, end, where, key, prefix, contains, search, except, filter_scope, by, step, top, include, show, score, keys, compare, k, order, zeros, ties, allow_partial, require_complete, format, spreadsheet, numbers)",
         "/v1/cluster?verbose=1             | BAD_PARAMETER | verbose: unknown parameter (expected: numbers)",
       })
   void namesTheInvalidParameterInTheError(String target, String reason, String message)

@@ -13,10 +13,13 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.tallyring.client.Attributes;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.testkit.Tier;
 
-@Tallyring(metrics = {"clicks", "views"})
+@Tallyring(
+    metrics = {"clicks", "views"},
+    attributes = "category")
 @Tag(Tier.EXTENDED)
 final class TallyringIT {
 
@@ -34,6 +37,12 @@ final class TallyringIT {
 
     assertThat(client.count("clicks", "oak-desk")).isEqualTo(1);
     assertThat(client.count("views", "oak-desk")).isEqualTo(1);
+  }
+
+  @Test
+  void declaresAttributes(TallyringClient client) {
+    assertThat(client.setAttributes(Attributes.of("oak-desk").set("category", "home")).applied())
+        .isEqualTo(1);
   }
 
   @Test

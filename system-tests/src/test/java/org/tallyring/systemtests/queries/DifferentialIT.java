@@ -9,10 +9,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -291,6 +293,37 @@ final class DifferentialIT {
       assertThat(rows(query.path(), "items", "/rank", "/id", "/count"))
           .as(query.path())
           .isEqualTo(warehouse.select(query.sql()));
+    }
+  }
+
+  /**
+   * Each round repeats the queries of the one before, whose results and views are then outdated.
+   */
+  @Test
+  void queriesByAttributesEqualAJoin() throws SQLException {
+    CatalogQueries catalog = new CatalogQueries(new Random(SEED));
+    List<CatalogQueries.Case> queries = new ArrayList<>();
+    try (TallyringClient client = create(CatalogQueries.NAMESPACE, CatalogQueries.definition())) {
+      for (int round = 0; round < 3; round++) {
+        catalog.change(client, warehouse);
+        Instant changed = Instant.now();
+        Stream.generate(catalog::next).limit(QUERIES / 10).forEach(queries::add);
+        for (CatalogQueries.Case query : queries) {
+          String path = "/v1/namespaces/catalog/metrics/" + query.path();
+          JsonNode document =
+              await(path)
+                  .pollDelay(Duration.ZERO)
+                  .pollInSameThread()
+                  .until(
+                      () -> cluster.api().get(path).body(),
+                      body ->
+                          body.has("reason")
+                              || Instant.parse(body.path("as_of").asText()).isAfter(changed));
+          assertThat(CatalogQueries.cells(query, document))
+              .as("%s: %s", path, document)
+              .isEqualTo(CatalogQueries.ordered(query, warehouse.select(query.sql())));
+        }
+      }
     }
   }
 

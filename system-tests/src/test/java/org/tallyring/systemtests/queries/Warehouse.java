@@ -61,6 +61,14 @@ final class Warehouse implements AutoCloseable {
     }
   }
 
+  void execute(String sql) {
+    try (Statement statement = database.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new AssertionError(sql, e);
+    }
+  }
+
   /** The column with the epoch second at which a row's unit starts. */
   static String column(Unit unit) {
     return unit.text() + "_start";

@@ -96,6 +96,7 @@ final class RoutePermissionsTest {
       POST /v1/batch: write:shop admin:shop admin:*
       POST /v1/bookies/{bookie}/accept-loss: admin:*
       POST /v1/namespaces: admin:shop admin:*
+      POST /v1/namespaces/{namespace}/attributes: write:shop admin:shop admin:*
       POST /v1/namespaces/{namespace}/events: write:shop admin:shop admin:*
       POST /v1/namespaces/{namespace}/metrics: admin:shop admin:*
       POST /v1/namespaces/{namespace}/query: read:shop admin:shop read:* admin:*

@@ -90,9 +90,11 @@ class AllOperationsModelTest {
     private final Random random;
     private final ViewChecks views;
     private final ModelCounts model = new ModelCounts();
+    private final ModelAttributes attributes = new ModelAttributes();
     private final NamespaceDefinition.Builder definition =
         NamespaceDefinition.newBuilder()
             .setLatenessMillis(LATENESS)
+            .addAllAttributes(ModelAttributes.NAMES)
             .setEventIdHorizonMillis(HORIZON);
 
     /** Events by id. Several keys share one, as the items of an order do. */
@@ -136,6 +138,8 @@ class AllOperationsModelTest {
             this::undo,
             this::deleteKeys,
             this::deleteFromMetric,
+            this::setAttributes,
+            this::setAttributes,
             this::swap,
             this::swapWhenFull,
             this::changeTtl,
@@ -188,6 +192,7 @@ class AllOperationsModelTest {
       for (int step = 0; step < STEPS; step++) {
         pick(operations).run();
         views.check(cluster, definition, now);
+        attributes.check(cluster, random);
         cluster.owner(random.nextInt(cluster.ranges())).step();
         IntStream.range(0, cluster.ranges())
             .forEach(id -> BucketWalk.check(cluster.owner(id).engine));
@@ -490,7 +495,20 @@ class AllOperationsModelTest {
           continue;
         }
         boolean idle = day > dayBefore && active.getValue() < day;
-        if (cluster.holds(key)) {
+        if (attributes.hasAny(key)) {
+          // It loses its counts, and stays for its attributes.
+          boolean expired =
+              METRICS.stream()
+                  .allMatch(metric ->
+                      cluster.engineOf(key).reads().count(UID, metric, ALL, Batches.bytes(key))
+                          == 0);
+          assertThat(idle && !expired && !hadHeavyHitters && !hasLateTtlStart)
+              .as("the counts of %s outlive its TTL", key)
+              .isFalse();
+          if (idle && expired) {
+            model.delete(key::equals);
+          }
+        } else if (cluster.holds(key)) {
           assertThat(idle && !hadHeavyHitters && !hasLateTtlStart)
               .as("%s outlives its TTL", key)
               .isFalse();
@@ -501,6 +519,12 @@ class AllOperationsModelTest {
           model.delete(key::equals);
         }
       }
+      attributes.dropVersionsOfExpiredKeys(cluster, day > dayBefore);
+    }
+
+    private void setAttributes() {
+      attributes.set(
+          cluster, Stream.generate(this::key).limit(1 + random.nextInt(6)).toList(), random, now);
     }
 
     private void define() {
@@ -519,7 +543,9 @@ class AllOperationsModelTest {
       String named = key();
       boolean asPrefix = random.nextInt(3) == 0;
       cluster.applyEverywhere(Rows.deleted(now, named, asPrefix), now);
-      model.delete(key -> asPrefix ? key.startsWith(named) : key.equals(named));
+      Predicate<String> deleted = key -> asPrefix ? key.startsWith(named) : key.equals(named);
+      model.delete(deleted);
+      attributes.delete(deleted);
     }
 
     private void deleteFromMetric() {

@@ -99,7 +99,9 @@ public final class KeyAttributes {
 
   /** Sets the {@link ValueBytes} of a slot, and returns whether they are new to it. */
   public boolean set(String name, int slot, byte[] value) {
-    boolean changed = attribute(name).set(slot, value);
+    // A removal must not create an attribute, which would make equal states differ.
+    boolean changed =
+        (value.length > 0 || byName.containsKey(name)) && attribute(name).set(slot, value);
     if (changed) {
       frozen = null;
     }
