@@ -4,6 +4,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -23,6 +24,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TestWebhookRequest;
 import org.tallyring.proto.v1.TestWebhookResponse;
 import org.tallyring.proto.v1.TimeZone;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import org.tallyring.topology.name.NameRules;
 
 /**
@@ -106,7 +108,11 @@ public final class Namespaces {
    * @throws TallyringException if a value is out of bounds (BAD_PARAMETER)
    */
   public void update(NamespaceUpdate update) {
-    call("update_namespace", AdminServiceStub::updateNamespace, update.toProto());
+    UpdateNamespaceRequest request = update.toProto();
+    NamespaceDefinition updated =
+        call("update_namespace", AdminServiceStub::updateNamespace, request).getNamespace();
+    Arguments.reject(
+        ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, AttributeRules.ignored(request, updated));
   }
 
   /** Adds a label to a metric, unless it exists. Earlier increments have the value "none". */

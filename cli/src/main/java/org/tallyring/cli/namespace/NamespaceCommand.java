@@ -1,5 +1,6 @@
 package org.tallyring.cli.namespace;
 
+import io.grpc.Status.Code;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,6 +17,8 @@ import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.namespace.NamespaceFields;
@@ -24,6 +27,7 @@ import org.tallyring.proto.namespace.NamespacePages;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -259,7 +263,16 @@ public final class NamespaceCommand {
     private NamespaceDefinition update(UpdateNamespaceRequest.Builder update) {
       UpdateNamespaceRequest dryRun = update.clone().setDryRun(true).build();
       update.setDryRun(!confirmation.allows(console, () -> loss(dryRun)));
-      return callAdmin(stub -> stub.updateNamespace(update.build())).getNamespace();
+      UpdateNamespaceRequest request = update.build();
+      return callAdmin(stub -> {
+        NamespaceDefinition updated = stub.updateNamespace(request).getNamespace();
+        String ignored = AttributeRules.ignored(request, updated);
+        if (ignored != null) {
+          throw Errors.of(
+              Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, ignored);
+        }
+        return updated;
+      });
     }
 
     private @Nullable String loss(UpdateNamespaceRequest dryRun) {

@@ -13,6 +13,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
 
@@ -67,6 +68,14 @@ public final class AttributeRules {
       }
     }
     return null;
+  }
+
+  /** Returns an error message if a shard of 0.10.0 has ignored a declaration; otherwise null. */
+  public static @Nullable String ignored(
+      UpdateNamespaceRequest request, NamespaceDefinition updated) {
+    return updated.getAttributesList().containsAll(request.getAttributesList())
+        ? null
+        : "the server is too old for attributes, and has not declared them. Finish the upgrade";
   }
 
   /** The failure of a rejected update, without its row. */
