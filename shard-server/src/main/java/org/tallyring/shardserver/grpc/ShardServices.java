@@ -40,6 +40,7 @@ import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.SessionState;
+import org.tallyring.shardserver.correction.AttributeWrites;
 import org.tallyring.shardserver.correction.RangeCorrections;
 import org.tallyring.shardserver.event.EventWatches;
 import org.tallyring.shardserver.journal.SnapshotArchive;
@@ -193,7 +194,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
             admission::rangesAreBehind);
     var writes = new WriteQueue(rows::record, calls.limit(), executor, timeouts);
     var positions = new SourcePositionsReader(routing.fanOut, namespaces);
-    var counter = new CounterEndpoint(writes, router, counts, series, positions, executor);
+    var counter = new CounterEndpoint(writes, router, counts, series, positions, new AttributeWrites(table, namespaces, owners, snapshotCalls), executor);
     DirectMethods reads =
         DirectMethods.NONE
             .with(CounterServiceGrpc.getGetCountsMethod(), DirectCalls.lookup(counter::counts))

@@ -35,7 +35,7 @@ public final class WriteQueue {
   private static final int MAX_SMALL_INCREMENTS = 20;
 
   /** The longest that a slow range, or a distant owner, delays the next group. */
-  static final Duration MAX_WAIT = Duration.ofMillis(Long.getLong("x.wait", 20));
+  static final Duration MAX_WAIT = Duration.ofMillis(20);
 
   private record Write(
       RecordRequest request, Sender sender, CompletableFuture<RecordResponse> response) {}
@@ -129,9 +129,6 @@ public final class WriteQueue {
         bytes += write.request.getSerializedSize();
       }
       Loop.together(bytes, () -> writes.forEach(write -> start(write, overdue)));
-      if (Boolean.getBoolean("x.nowait")) {
-        onEnd(this);
-      }
     }
 
     private void start(Write write, DeadlineQueue.Timeout overdue) {

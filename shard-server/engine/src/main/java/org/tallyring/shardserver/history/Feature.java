@@ -60,7 +60,9 @@ public enum Feature {
   /** A label's first values are exempt from its daily limit, which affects no other label. */
   SEPARATE_LABEL_LIMITS(11),
   /** Request ids move to history files. */
-  STORED_REQUESTS(11);
+  STORED_REQUESTS(11),
+  /** Attributes of keys. */
+  ATTRIBUTES(11);
 
   private final int format;
 
