@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
     name = "replay",
     aliases = "import",
     description = {
-      "Imports events from files. Each row counts once: a file that was imported before resumes where its import ended. The import fails before it counts if a file has changed, or overlaps another.",
+      "Imports events from files. Each row counts once: a file that was imported before resumes where its import ended. The import fails before it counts if a file has changed, or repeats the rows of another.",
       "Invalid lines are rejected: the first five are shown, and the exit code is 3."
           + " Empty lines are skipped. COL is a column name, or a column number"
           + " starting at 1."
@@ -275,7 +275,7 @@ public final class ReplayCommand extends ConsoleCommand {
       return pass.applyAsLong(plan -> {
         Rejections unreported = new Rejections(line -> {});
         Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
-        replay.check(inputs);
+        replay.checkForUndo(inputs);
         return replay;
       });
     }

@@ -37,6 +37,7 @@ final class ReplayOptions {
           "--sheet",
           "--at",
           "--again",
+          "--resume",
           "--scale",
           "--strategy",
           "--round");
@@ -130,6 +131,12 @@ final class ReplayOptions {
           "Count the files although they were imported before, or overlap files that were. If that is interrupted, resume it without this option.")
   private boolean again;
 
+  @Option(
+      names = "--resume",
+      description =
+          "Take a file that begins with all lines of an imported one for that file, although it has another path.")
+  private boolean resume;
+
   /**
    * Builds the import plan.
    *
@@ -138,6 +145,9 @@ final class ReplayOptions {
   ReplayPlan plan(ArchiveReplayOptions period) {
     if (metric != null && columns.hasMetric()) {
       throw CliException.usage("--metric cannot be used with --metric-column");
+    }
+    if (again && resume) {
+      throw CliException.usage("--again cannot be used with --resume");
     }
     InputColumns mapping = columns.columns(metric);
     RowOptions rowOptions =
@@ -185,7 +195,8 @@ final class ReplayOptions {
         totalRows,
         created.parse(mapping, metric),
         fingerprint(),
-        again);
+        again,
+        resume);
   }
 
   /** Only the given options are hashed, so that a new option keeps the stored hashes valid. */

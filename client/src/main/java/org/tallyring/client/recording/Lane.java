@@ -349,6 +349,7 @@ final class Lane {
       }
       case ROWS -> {
         if (rejection.isRetryable() && head.columns.hasSourcePositions()) {
+          results.waitForRoom(rejection.message());
           await(rejection.delay());
           return;
         }

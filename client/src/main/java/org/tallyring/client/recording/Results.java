@@ -12,6 +12,8 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.tallyring.client.Increment;
 import org.tallyring.client.RecordFailure;
 import org.tallyring.client.RecordResult;
@@ -32,6 +34,8 @@ import org.tallyring.proto.v1.RowResults;
  */
 final class Results {
 
+  private static final Logger logger = LoggerFactory.getLogger(Results.class);
+
   private final Executor callbacks;
   private final ByteBudget budget;
   private final ObjIntConsumer<RecordFailure> onFailure;
@@ -51,6 +55,8 @@ final class Results {
   /** The failure that stopped recording from a source; null if there is none. */
   private volatile @Nullable TallyringException broken;
 
+  private boolean hasWaitedForRoom;
+
   /**
    * @param onDelivered runs on the callback thread when it has completed all acknowledged futures
    * @param onUnknownMetric runs when a shard rejects a metric
@@ -68,6 +74,14 @@ final class Results {
     this.budget = budget;
     this.onFailure = onFailure;
     this.counts = counts;
+  }
+
+  /** Reports, once for all ranges, that a limit on keys holds up a source. */
+  void waitForRoom(String limit) {
+    if (!hasWaitedForRoom) {
+      hasWaitedForRoom = true;
+      logger.warn("Waiting until the deadline for room for new keys: {}", limit);
+    }
   }
 
   /** Tracks a new batch until it is released. From any thread. */

@@ -57,10 +57,17 @@ final class CheckedFiles {
 
   private final Map<InputFile, Dialect> dialects = new HashMap<>();
 
+  private boolean checksIds = true;
+
   CheckedFiles(ReplayPlan plan, Instant now, Consumer<String> notes) {
     this.plan = plan;
     this.now = now;
     this.notes = notes;
+  }
+
+  /** Accepts the ids that a spreadsheet has damaged, as earlier imports have. */
+  void acceptDamagedIds() {
+    checksIds = false;
   }
 
   /** The format of each file, in input order. */
@@ -132,7 +139,9 @@ final class CheckedFiles {
         form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
       readAll(
           rows,
-          plan.exactKeys() ? inspector : new KeyInspector(file.name(), inspector),
+          plan.exactKeys() || !checksIds
+              ? inspector
+              : new KeyInspector(file.name(), inspector, note -> noteOnce(file, note)),
           content.isWhole() || content.workbook() != null,
           read -> content.parquet() != null && read == PARQUET_SAMPLE);
     }
@@ -292,10 +301,11 @@ final class CheckedFiles {
 
   /** Creates the reader for one pass over a file. */
   NumberReader newNumberReader(InputFile file) {
-    return new NumberReader(
-        plan.columns(),
-        marks.getOrDefault(file, Map.of()),
-        note -> noteOnce(file, file.name() + ": " + note));
+    return newNumberReader(file, note -> noteOnce(file, file.name() + ": " + note));
+  }
+
+  NumberReader newNumberReader(InputFile file, Consumer<String> fileNotes) {
+    return new NumberReader(plan.columns(), marks.getOrDefault(file, Map.of()), fileNotes);
   }
 
   /**

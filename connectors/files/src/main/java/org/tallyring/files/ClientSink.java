@@ -55,6 +55,12 @@ final class ClientSink implements IncrementSink, AutoCloseable {
 
   private final LongSummaryStatistics times = new LongSummaryStatistics();
 
+  /** The name of a segment, and the action for when the cluster has its first row. */
+  private record Awaited(String segment, Runnable action) {}
+
+  private @Nullable Awaited awaited;
+  private volatile boolean hasRejections;
+
   /**
    * Connects to the cluster.
    *
@@ -94,9 +100,27 @@ final class ClientSink implements IncrementSink, AutoCloseable {
     } else {
       open.record(position.part(), position.value(), increment);
     }
+    Awaited first = awaited;
+    if (first != null && position.part().startsWith(first.segment)) {
+      awaited = null;
+      open.flush();
+      if (!hasRejections) {
+        first.action.run();
+      }
+    }
     if (position.isNew()) {
       addTime(row);
     }
+  }
+
+  /** Runs an action once the cluster has stored a segment, and all those before it. */
+  void whenStored(Segment segment, Runnable action) {
+    awaited = new Awaited(segment.name(), action);
+  }
+
+  /** Whether the cluster or the client library has rejected a row. */
+  boolean hasRejections() {
+    return hasRejections;
   }
 
   private void addTime(InputRow row) {
@@ -132,6 +156,7 @@ final class ClientSink implements IncrementSink, AutoCloseable {
       if (isFatal(e)) {
         abort(e);
       } else {
+        hasRejections = true;
         rejections.rejected(row.where(), String.valueOf(e.getMessage()));
       }
     }
@@ -144,6 +169,7 @@ final class ClientSink implements IncrementSink, AutoCloseable {
       abort(cause);
       return;
     }
+    hasRejections = true;
     Increment increment = failed.increment();
     InputRow row = suspects.remove(increment);
     String where = row == null ? Increments.describe(increment, metrics) : row.where();

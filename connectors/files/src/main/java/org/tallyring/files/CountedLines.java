@@ -1,17 +1,18 @@
 package org.tallyring.files;
 
+import com.google.common.collect.Sets;
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
 import org.tallyring.mapping.LineSpan;
 import org.tallyring.mapping.RowHandler;
+import org.tallyring.proto.internal.v1.LastLine;
 
 /**
  * Encodes the source positions of one file's rows, and compares the file with the stored ones.
@@ -24,13 +25,13 @@ import org.tallyring.mapping.RowHandler;
  * line. An undo must reproduce every position, so the later rows of such a file go to a second
  * part, which leaves the boundary between the two encodings visible. Not thread-safe.
  *
- * <p>The checksum misses one change in 524,288. A last line without a line ending counts, unless
- * the file is followed, or grows during the import or within 2 s of its last change. Adding the
- * line ending later changes nothing. Adding text makes it a changed file, except in an access log.
+ * <p>A closed segment also has the whole checksum of its last line. A last line without a line
+ * ending counts, unless the file is followed, or grows during the import or within 2 s of its last
+ * change. Adding the line ending later changes nothing.
  */
 final class CountedLines {
 
-  static final int CHECKSUM_BITS = 19;
+  private static final int CHECKSUM_BITS = 19;
 
   static final String CONTINUATION = "+";
   private static final long FLAG = 1L << CHECKSUM_BITS;
@@ -63,19 +64,21 @@ final class CountedLines {
     }
   }
 
-  /** A line was counted while incomplete, with the text {@code counted}. */
-  record Extended(long line, String counted) implements Difference {
+  /** A line was counted while incomplete, with the text {@code counted}, which ended the file. */
+  record Extended(long line, String counted, long countedBytes) implements Difference {
     @Override
     public String describe(String file) {
       return "%s:%d was counted as '%s', and has grown since".formatted(file, line, counted);
     }
   }
 
-  private final String part;
   private final boolean predatesDialects;
-  private String checksummedPart;
+  private final boolean isContinued;
   private @Nullable Dialect dialect;
   private final NavigableSet<Long> stored = new TreeSet<>();
+
+  /** The checksums of the last lines of the closed segments, by their positions. */
+  private final Map<Long, Long> lastLines = new HashMap<>();
 
   /** The end of the last line with a legacy position; 0 if there is none. */
   private final long legacyEnd;
@@ -83,32 +86,35 @@ final class CountedLines {
   /** The checksums that incomplete lines were counted with, by the start of the line. */
   private final Map<Long, Long> incomplete = new HashMap<>();
 
-  /**
-   * Selects the stored positions of one file.
-   *
-   * @param positions those of the file, by part
-   */
-  CountedLines(String part, Map<String, ? extends Collection<Long>> positions) {
-    String continuation = part + CONTINUATION;
-    predatesDialects = positions.containsKey(part);
-    if (predatesDialects) {
-      stored.addAll(positions.get(part));
-    }
-    for (Dialect each : Dialect.ALL) {
-      Collection<Long> found = positions.get(part + each.suffix());
-      if (found != null && stored.addAll(found) && dialect == null && !predatesDialects) {
-        dialect = each;
+  /** Collects the stored positions of one file. */
+  CountedLines(FileImport of) {
+    boolean hasPlainPart = false;
+    boolean hasContinuation = false;
+    for (Segment segment : of.segments()) {
+      Map<String, Set<Long>> positions = segment.positions();
+      positions.values().forEach(stored::addAll);
+      hasPlainPart |= positions.containsKey(segment.name());
+      hasContinuation |= positions.containsKey(segment.name() + CONTINUATION);
+      for (Dialect each : Dialect.ALL) {
+        if (dialect == null
+            && !hasPlainPart
+            && positions.containsKey(segment.name() + each.suffix())) {
+          dialect = each;
+        }
+      }
+      if (!segment.isOpen()) {
+        LastLine last = segment.stored().getLast();
+        lastLines.put(position(last.getStart(), last.getChecksum()), last.getChecksum());
       }
     }
-    this.part = part;
+    predatesDialects = hasPlainPart;
     legacyEnd =
         stored.stream()
             .filter(CountedLines::isLegacy)
             .mapToLong(CountedLines::offset)
             .max()
             .orElse(0);
-    boolean isContinued = legacyEnd > 0 || positions.containsKey(continuation);
-    checksummedPart = dialect != null ? part + dialect.suffix() : isContinued ? continuation : part;
+    isContinued = legacyEnd > 0 || hasContinuation;
   }
 
   /** The dialect that the file's rows are counted in; null if none is counted. */
@@ -125,11 +131,10 @@ final class CountedLines {
   void begin(Dialect detected) {
     if (dialect == null) {
       dialect = detected;
-      checksummedPart = part + detected.suffix();
     }
   }
 
-  /** The {@link ImportName} in the name of a part. */
+  /** The name of the {@link Segment} in that of a part. */
   static String withoutDialect(String part) {
     int suffix = part.indexOf(CONTINUATION);
     return suffix < 0 ? part : part.substring(0, suffix);
@@ -144,17 +149,26 @@ final class CountedLines {
   }
 
   /** The stored bits of a checksum, or the checksum of a position. */
-  static int checksum(long value) {
+  private static int checksum(long value) {
     return (int) (value & (FLAG - 1));
   }
 
-  /** The stored positions that have a checksum, ascending. */
-  List<Long> checksummed() {
-    return stored.stream().filter(position -> !isLegacy(position)).toList();
+  boolean isChecksummed(LineSpan line) {
+    return line.start() >= legacyEnd;
   }
 
-  String part(LineSpan line) {
-    return line.start() < legacyEnd ? part : checksummedPart;
+  /** Whether the last line of a segment is no longer the one that was checked. */
+  boolean hasGrown(Segment segment, LineSpan line) {
+    return line.start() == segment.lastStart()
+        && line.checksum() != segment.stored().getLast().getChecksum()
+        && !incomplete.containsKey(line.start());
+  }
+
+  String part(Segment segment, LineSpan line) {
+    if (!isChecksummed(line)) {
+      return segment.name();
+    }
+    return segment.name() + (dialect != null ? dialect.suffix() : isContinued ? CONTINUATION : "");
   }
 
   /** The position of the row with a given index in its line. */
@@ -169,7 +183,7 @@ final class CountedLines {
     return position(line.start() + index, sum);
   }
 
-  static long position(long start, long sum) {
+  private static long position(long start, long sum) {
     return (start + 1) << OFFSET_SHIFT | FLAG | checksum(sum);
   }
 
@@ -189,7 +203,7 @@ final class CountedLines {
     Line line = null;
     long verified = 0;
     Extended extended = null;
-    for (long position : stored) {
+    for (long position : new TreeSet<>(Sets.union(stored, lastLines.keySet()))) {
       while (line == null || line.span().end() < offset(position)) {
         line = lines.next(RowHandler.NONE);
         if (line == null) {
@@ -201,14 +215,15 @@ final class CountedLines {
         if (line.span().end() != offset(position)) {
           return new Changed(1, line.number());
         }
-      } else if (checksum(line.span().checksum()) == checksum(position)) {
+      } else if (matches(line.span().checksum(), position)) {
         verified = line.number();
       } else {
         String prefix = countedPrefix(line, lines.charset(), position);
         if (prefix == null) {
           return new Changed(Math.min(verified + 1, line.number()), line.number());
         }
-        extended = new Extended(line.number(), prefix);
+        long end = line.span().start() + prefix.getBytes(lines.charset()).length;
+        extended = new Extended(line.number(), prefix, end);
         if (!tolerateExtended) {
           break;
         }
@@ -218,11 +233,15 @@ final class CountedLines {
     return extended;
   }
 
-  private static @Nullable String countedPrefix(Line line, Charset charset, long position) {
+  private boolean matches(long sum, long position) {
+    return checksum(sum) == checksum(position) && lastLines.getOrDefault(position, sum) == sum;
+  }
+
+  private @Nullable String countedPrefix(Line line, Charset charset, long position) {
     byte[] bytes = line.text().getBytes(charset);
     for (int length = Math.min(bytes.length - 1, MAX_PREFIX_BYTES); length > 0; length--) {
       long sum = line.previous().checksum() + LineSource.hash(bytes, 0, length);
-      if (checksum(sum) == checksum(position)) {
+      if (matches(sum, position)) {
         return new String(bytes, 0, length, charset);
       }
     }

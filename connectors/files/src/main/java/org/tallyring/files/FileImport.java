@@ -1,54 +1,97 @@
 package org.tallyring.files;
 
+import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import org.tallyring.mapping.LineSpan;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.mapping.RowTimes;
+import org.tallyring.proto.internal.v1.ImportIdentity;
 
 /**
- * An import of one file, as the cluster or the current command knows it.
- *
- * @param metrics those that it has counted; empty if its positions apply to all
- * @param positions by part
+ * The import of one file. Each command that finds new lines in the file adds a segment. Not
+ * thread-safe.
  */
-record FileImport(
-    String source, ImportName name, Set<String> metrics, Map<String, Set<Long>> positions) {
+final class FileImport {
 
-  /** Creates an import that has counted nothing. */
-  FileImport(String source, ImportName name) {
-    this(source, name, new HashSet<>(), new HashMap<>());
+  private final String source;
+  private final ImportIdentity identity;
+
+  /** By their first offsets. */
+  private final NavigableMap<Long, Segment> segments = new TreeMap<>();
+
+  FileImport(String source, ImportIdentity identity) {
+    this.source = source;
+    this.identity = identity;
   }
 
-  /** Adds the position of a line that the current command will count, for its later files. */
-  void reserve(LineSpan line) {
-    if (!line.equals(LineSpan.NONE)) {
-      positions
-          .computeIfAbsent(name.text() + Dialect.DEFAULT.suffix(), absent -> new HashSet<>())
-          .add(CountedLines.position(line.start(), line.checksum()));
-    }
+  String source() {
+    return source;
   }
 
-  CountedLines lines() {
-    return new CountedLines(name.text(), positions);
+  ImportIdentity identity() {
+    return identity;
   }
 
-  /** The offset in the file up to which rows have counted. */
-  long counted() {
-    return positions.values().stream()
-        .flatMap(Set::stream)
-        .mapToLong(CountedLines::offset)
-        .max()
-        .orElse(0);
+  /** The segments, in the order of the file. */
+  Collection<Segment> segments() {
+    return segments.values();
+  }
+
+  void add(Segment segment) {
+    segments.put(segment.stored().getFrom(), segment);
+  }
+
+  /** The segment of a line; null if none has it. */
+  @Nullable Segment segmentAt(long lineStart) {
+    Map.Entry<Long, Segment> before = segments.floorEntry(lineStart);
+    return before == null || lineStart > before.getValue().lastStart() ? null : before.getValue();
+  }
+
+  /** The offset at which a new segment for a line starts. */
+  long gapAt(long lineStart) {
+    Map.Entry<Long, Segment> before = segments.floorEntry(lineStart);
+    return before == null ? 0 : before.getValue().lastStart() + 1;
   }
 
   /** The offset up to which rows have counted, or will once the import is resumed. */
-  long limit() {
-    return Math.max(name.length(), counted());
+  long end() {
+    return segments.isEmpty() ? 0 : segments.lastEntry().getValue().end();
   }
 
-  boolean countsAny(Set<String> others) {
-    return metrics.isEmpty() || !Collections.disjoint(metrics, others);
+  /** Whether it is a stream, or from 0.10.0, so that some of its rows have no digests. */
+  boolean isOpen() {
+    return segmentAt(Long.MAX_VALUE) != null;
+  }
+
+  /** The latest path of the file; empty if it is unknown. */
+  String path() {
+    return segments().stream()
+        .map(each -> each.stored().getPath())
+        .reduce("", (earlier, later) -> later.isEmpty() ? earlier : later);
+  }
+
+  boolean countsAny(Set<String> metrics) {
+    return segments().stream()
+        .anyMatch(
+            each -> each.metrics().isEmpty() || !Collections.disjoint(each.metrics(), metrics));
+  }
+
+  RowTimes times() {
+    return new RowTimes(
+        identity.hasAtMillis() ? identity.getAtMillis() : null,
+        identity.hasStartMillis() ? identity.getStartMillis() : null,
+        identity.hasEndMillis() ? identity.getEndMillis() : null,
+        /* hasLocal= */ false);
+  }
+
+  /** Whether a plan counts the same rows in the same way, as far as the identity shows. */
+  boolean fits(ReplayPlan plan) {
+    RowTimes given = plan.columns().rows().times();
+    return !identity.hasOptions()
+        || (identity.getOptions() == plan.fingerprint()
+            && times().equals(new RowTimes(given.at(), given.start(), given.end(), false)));
   }
 }

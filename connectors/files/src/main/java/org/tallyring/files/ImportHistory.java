@@ -1,87 +1,135 @@
 package org.tallyring.files;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Function;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.follow.LogPart;
-import org.tallyring.proto.v1.GetSourcePositionsRequest;
-import org.tallyring.proto.v1.MetricPosition;
+import org.tallyring.proto.internal.v1.ImportSegment;
+import org.tallyring.proto.recording.ImportParts;
 import org.tallyring.proto.v1.SourcePosition;
 
 /**
- * The earlier imports into a namespace that a new one could repeat. Two named sources are separate
- * by the user's word, but the default source is compared with all. Not thread-safe.
+ * The imports into a namespace that a new one could repeat. Two named sources are separate by the
+ * user's word, but the default source is compared with all. Not thread-safe.
  */
 final class ImportHistory {
 
   /** The source of regular files that are imported without {@code --source}. */
   static final String DEFAULT_SOURCE = "tally replay";
 
+  /**
+   * Older segments have expired. This is below {@link ImportParts#RETAINED}, so every range still
+   * has the positions of the others, also after some were undone.
+   */
+  static final int MAX_SEGMENTS = 8_000;
+
+  private record Named(String source, String name) {}
+
   private final String source;
-  private final Function<GetSourcePositionsRequest.Builder, List<SourcePosition>> cluster;
-
-  /** By source and name. */
-  private final Map<List<String>, FileImport> imports = new LinkedHashMap<>();
-
+  private final List<FileImport> imports = new ArrayList<>();
   private final Map<String, List<FileImport>> byFile = new HashMap<>();
 
-  /** The files whose positions were queried in all ranges. */
-  private final Set<String> loaded = new HashSet<>();
+  /** The segments of all sources that have a number. */
+  private final NavigableMap<Long, Segment> numbered = new TreeMap<>();
 
   /**
-   * Queries the imports.
+   * Reads the imports.
    *
    * @param named the value of {@code --source}
-   * @param cluster sends a request to the namespace
+   * @param positions those of all sources
    */
-  ImportHistory(
-      @Nullable String named,
-      Function<GetSourcePositionsRequest.Builder, List<SourcePosition>> cluster) {
-    this.source = named == null ? DEFAULT_SOURCE : named;
-    this.cluster = cluster;
-    cluster.apply(request().setAllSources(true)).forEach(this::add);
+  ImportHistory(@Nullable String named, List<SourcePosition> positions) {
+    source = named == null ? DEFAULT_SOURCE : named;
+    Map<Named, Optional<Segment>> segments = new LinkedHashMap<>();
+    for (SourcePosition range : positions) {
+      String from = range.getOtherSource().isEmpty() ? source : range.getOtherSource();
+      segments
+          .computeIfAbsent(
+              new Named(from, CountedLines.withoutDialect(range.getPart())),
+              absent -> Segment.parse(absent.name))
+          .ifPresent(segment -> segment.add(range));
+    }
+    segments.values().forEach(parsed -> parsed.ifPresent(this::addNumbered));
+    long expired = nextNumber() - 1 - MAX_SEGMENTS;
+    Map<List<Object>, FileImport> found = new LinkedHashMap<>();
+    segments.forEach((part, parsed) -> {
+      Segment segment = parsed.orElse(null);
+      if (segment != null
+          && (segment.isOpen() || segment.number() > expired)
+          && (!isNamed() || part.source.equals(source) || part.source.equals(DEFAULT_SOURCE))) {
+        ImportSegment stored = segment.stored();
+        // Only their names tell the imports of 0.10.0 apart that start with the same row.
+        Object series =
+            stored.getIdentity().getFirstSegment() == 0 ? part.name : stored.getIdentity();
+        found
+            .computeIfAbsent(
+                List.of(part.source, series),
+                absent -> new FileImport(part.source, stored.getIdentity()))
+            .add(segment);
+      }
+    });
+    found.values().forEach(this::add);
   }
 
-  private GetSourcePositionsRequest.Builder request() {
-    return GetSourcePositionsRequest.newBuilder().setSource(source).setAbridged(true);
+  /** Adds an import. Those of the current command are compared like the stored ones. */
+  void add(FileImport added) {
+    imports.add(added);
+    byFile.computeIfAbsent(added.identity().getFile(), absent -> new ArrayList<>()).add(added);
   }
 
-  private void add(SourcePosition stored) {
-    String from = stored.getOtherSource().isEmpty() ? source : stored.getOtherSource();
-    if (isNamed() && !from.equals(source) && !from.equals(DEFAULT_SOURCE)) {
-      return;
-    }
-    String text = CountedLines.withoutDialect(stored.getPart());
-    FileImport found =
-        imports.computeIfAbsent(
-            List.of(from, text),
-            absent -> ImportName.parse(text).map(name -> index(from, name)).orElse(null));
-    if (found == null) {
-      return;
-    }
-    Set<Long> positions =
-        found.positions().computeIfAbsent(stored.getPart(), absent -> new HashSet<>());
-    if (stored.getPosition() >= 0) {
-      positions.add(stored.getPosition());
-    }
-    positions.addAll(stored.getRestoredPositionsList());
-    for (MetricPosition metric : stored.getByMetricList()) {
-      positions.add(metric.getPosition());
-      found.metrics().add(metric.getMetric());
+  private void addNumbered(Segment segment) {
+    if (!segment.isOpen()) {
+      numbered.put(segment.number(), segment);
     }
   }
 
-  private FileImport index(String from, ImportName name) {
-    FileImport added = new FileImport(from, name);
-    byFile.computeIfAbsent(name.file(), absent -> new ArrayList<>()).add(added);
-    return added;
+  long nextNumber() {
+    return numbered.isEmpty() ? 1 : numbered.lastKey() + 1;
+  }
+
+  /** Numbers a segment of the current command, and passes on the time of those that it expires. */
+  Segment number(ImportSegment.Builder stored) {
+    expiredUntil(nextNumber()).ifPresent(stored::setExpiredUntilMillis);
+    Segment segment = Segment.of(nextNumber(), stored.build());
+    addNumbered(segment);
+    return segment;
+  }
+
+  /** The latest time of the rows whose segments have expired, if some have. */
+  OptionalLong expiredUntil() {
+    return expiredUntil(nextNumber() - 1);
+  }
+
+  private OptionalLong expiredUntil(long latest) {
+    if (latest <= MAX_SEGMENTS) {
+      return OptionalLong.empty();
+    }
+    ImportSegment last = numbered.lastEntry().getValue().stored();
+    return LongStream.concat(
+            last.hasExpiredUntilMillis()
+                ? LongStream.of(last.getExpiredUntilMillis())
+                : LongStream.empty(),
+            numbered.headMap(latest - MAX_SEGMENTS, true).values().stream()
+                .mapToLong(each -> latestMillis(each.stored())))
+        .max();
+  }
+
+  /** The time of the import stands in for rows without one. It is the start of a minute. */
+  private static long latestMillis(ImportSegment segment) {
+    long timed = TimeUnit.SECONDS.toMillis(segment.getDigest().getLastSecond());
+    // A row that is dated in the future must not make all later files fail.
+    return segment.getDigest().getHasUntimedRows()
+        ? segment.getBeganMillis() + TimeUnit.MINUTES.toMillis(1)
+        : Math.min(timed, segment.getModifiedMillis() + TimeUnit.DAYS.toMillis(1));
   }
 
   String source() {
@@ -92,18 +140,14 @@ final class ImportHistory {
     return !source.equals(DEFAULT_SOURCE);
   }
 
-  Collection<FileImport> all() {
-    return imports.values();
+  List<FileImport> all() {
+    return imports;
   }
 
-  /** The imports of the files that start with the same bytes, with all their positions. */
+  /** The imports of the files that start with the same bytes. */
   List<FileImport> startingLike(byte[] head) {
-    List<String> files = LogPart.findAll(byFile.keySet(), head);
-    for (String file : files) {
-      if (loaded.add(file)) {
-        cluster.apply(request().setPartPrefix(file)).forEach(this::add);
-      }
-    }
-    return files.stream().flatMap(file -> byFile.getOrDefault(file, List.of()).stream()).toList();
+    return LogPart.findAll(byFile.keySet(), head).stream()
+        .flatMap(file -> byFile.getOrDefault(file, List.of()).stream())
+        .toList();
   }
 }

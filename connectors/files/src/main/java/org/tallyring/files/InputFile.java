@@ -1,5 +1,10 @@
 package org.tallyring.files;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Utf8;
+import com.google.common.hash.Hashing;
+import com.google.common.io.ByteStreams;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.FileInputStream;
@@ -19,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.content.Decompression;
+import org.tallyring.files.follow.RotatedFiles;
+import org.tallyring.proto.internal.v1.ImportSegment;
 
 /**
  * An input file, or standard input. Compression is detected from the first bytes, not from the
@@ -31,11 +38,16 @@ public final class InputFile {
   /** A file that is unmodified for this long is considered complete. */
   private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
+  /** A segment stores no more of a path. */
+  private static final int MAX_PATH_BYTES = 160;
+
   private final String name;
   private final @Nullable Path path;
   private final InputStream stdin;
   private final boolean followed;
   private LongConsumer progress = bytes -> {};
+
+  private long end = Long.MAX_VALUE;
 
   /** The size when it was last opened. */
   private long openedSize;
@@ -100,6 +112,29 @@ public final class InputFile {
     return path != null && Files.isRegularFile(path);
   }
 
+  /** A segment that has only the fields about the path of a regular file. */
+  ImportSegment location() throws IOException {
+    if (path == null || !isRegular()) {
+      return ImportSegment.getDefaultInstance();
+    }
+    String real = path.toRealPath().toString();
+    String shown = real;
+    while (Utf8.encodedLength(shown) > MAX_PATH_BYTES) {
+      shown = shown.substring(shown.offsetByCodePoints(0, 1));
+    }
+    return ImportSegment.newBuilder()
+        .setPath(shown)
+        .setPathHash(
+            Hashing.sha256().hashString(RotatedFiles.withoutSuffixes(real), UTF_8).asLong())
+        .setModifiedMillis(Files.getLastModifiedTime(path).toMillis())
+        .build();
+  }
+
+  /** Reads only the bytes that an uncompressed file had earlier. */
+  void endAt(long length) {
+    end = length;
+  }
+
   boolean isFollowed() {
     return followed;
   }
@@ -109,7 +144,7 @@ public final class InputFile {
    * this waits until the quiet period is over.
    */
   boolean isBeingWritten() {
-    if (path == null || !isRegular()) {
+    if (path == null || !isRegular() || end < Long.MAX_VALUE) {
       return followed;
     }
     try {
@@ -194,7 +229,9 @@ public final class InputFile {
       return stdin;
     }
     // The stream from Files.newInputStream does not support available() on a pipe.
-    return isRegular() ? Files.newInputStream(path) : new FileInputStream(path.toFile());
+    return isRegular()
+        ? ByteStreams.limit(Files.newInputStream(path), end)
+        : new FileInputStream(path.toFile());
   }
 
   /**

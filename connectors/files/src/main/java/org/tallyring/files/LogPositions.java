@@ -43,7 +43,7 @@ final class LogPositions {
   /** The import that the rows of a file belong to. */
   record Assignment(FileImport to, CountedLines lines) {
     Assignment(FileImport to) {
-      this(to, to.lines());
+      this(to, new CountedLines(to));
     }
   }
 
@@ -60,6 +60,11 @@ final class LogPositions {
 
   private LineSpan line = LineSpan.NONE;
   private long rowOfLine;
+
+  /** That of the most recent row. */
+  private @Nullable Segment segment;
+
+  private String part = "";
 
   /**
    * Creates the positions of one pass over the files.
@@ -115,13 +120,17 @@ final class LogPositions {
     file = tracks(input) ? input : null;
     head = start;
     current = null;
+    segment = null;
     line = LineSpan.NONE;
   }
 
-  /** The position of the next row of the current file; null if it has none. */
-  @Nullable Position next(InputRow row) {
+  /**
+   * Whether a row of the current file is to be sent. It is not if it was written after the file was
+   * checked, or if its segment has expired.
+   */
+  boolean includes(InputRow row) {
     if (file == null) {
-      return null;
+      return true;
     }
     if (current == null) {
       current =
@@ -132,14 +141,27 @@ final class LogPositions {
         current.lines.begin(dialect);
       }
     }
+    Segment found = current.to.segmentAt(row.span().start());
+    // The name of a part is long, so it is built only when it can change.
+    if (found != null && (!found.equals(segment) || !current.lines.isChecksummed(line))) {
+      part = current.lines.part(found, row.span());
+    }
+    segment = found;
+    return found != null && !current.lines.hasGrown(found, row.span());
+  }
+
+  /** The position of a row that was just {@linkplain #includes included}; null if it has none. */
+  @Nullable Position next(InputRow row) {
+    if (current == null || segment == null) {
+      return null;
+    }
     rowOfLine = row.span().equals(line) ? rowOfLine + 1 : 0;
     line = row.span();
-    ImportName name = current.to.name();
     return new Position(
         current.to.source(),
-        current.lines.part(line),
+        part,
         current.lines.position(line, rowOfLine),
         current.lines.isNew(line),
-        line.start() < name.length() ? name.began() : null);
+        segment.began(line.start()));
   }
 }

@@ -92,18 +92,18 @@ public final class Preview implements IncrementSink {
               }
               return scales.define(metric);
             });
-    ImportHistory empty = new ImportHistory(source, request -> List.of());
-    LogPositions positions =
+    SourceCheck check =
         new SourceCheck(
-                empty,
-                replay,
-                NamespaceDefinition.getDefaultInstance(),
-                /* follows= */ false,
-                note -> {})
-            .check();
+            new ImportHistory(source, List.of()),
+            replay,
+            NamespaceDefinition.getDefaultInstance(),
+            /* follows= */ false,
+            note -> {});
+    LogPositions positions = check.positions();
     replay.files().settle(metrics, positions, /* detectsMarks= */ true);
     replay.files().inspectDeltas(scales, metrics);
     replay.requireMetric(metrics);
+    check.check(metrics);
     return replay.run(metrics, positions, this);
   }
 

@@ -17,6 +17,7 @@ public final class Rejections {
 
   private final Consumer<String> messages;
   private final AtomicLong count = new AtomicLong();
+  private final AtomicLong reported = new AtomicLong();
 
   /** Creates a counter. Its messages quote the input, including any control characters. */
   public Rejections(Consumer<String> messages) {
@@ -29,7 +30,13 @@ public final class Rejections {
    * @param where {@code file:line}, or a description of the input if the line is unknown
    */
   public void add(String where, String reason) {
-    long number = count.incrementAndGet();
+    add(where, reason, 1);
+  }
+
+  /** Counts several rejections that have one message. */
+  void add(String where, String reason, long rows) {
+    count.addAndGet(rows);
+    long number = reported.incrementAndGet();
     if (number <= SHOWN) {
       messages.accept(where + ": rejected: " + reason);
     }

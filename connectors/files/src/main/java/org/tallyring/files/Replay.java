@@ -1,12 +1,15 @@
 package org.tallyring.files;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +17,7 @@ import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.content.Content;
 import org.tallyring.mapping.AmountParser;
 import org.tallyring.mapping.InputRow;
+import org.tallyring.mapping.JsonEvents;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.Metrics;
 import org.tallyring.mapping.NumberReader;
@@ -40,6 +44,7 @@ public final class Replay {
 
   private final Map<String, String> readerState = new HashMap<>();
   private long leftOut;
+  private boolean undoes;
 
   /**
    * Creates an import.
@@ -54,13 +59,23 @@ public final class Replay {
       Progress progress,
       Instant now,
       Consumer<String> notes) {
+    this(plan, rejections, progress, now, notes, new CheckedFiles(plan, now, notes));
+  }
+
+  private Replay(
+      ReplayPlan plan,
+      Rejections rejections,
+      Progress progress,
+      Instant now,
+      Consumer<String> notes,
+      CheckedFiles files) {
     this.plan = plan;
     this.now = now;
     this.rejections = rejections;
     this.progress = progress;
     this.notes = notes;
     this.repeatedIds = new RepeatedEventIds(notes);
-    this.files = new CheckedFiles(plan, now, notes);
+    this.files = files;
     this.times = new EventTimes(now);
     this.normalizer = new TextNormalizer(plan.exactKeys());
   }
@@ -73,6 +88,73 @@ public final class Replay {
    */
   public void check(List<InputFile> inputs) {
     files.check(inputs);
+  }
+
+  /** Like {@link #check}, but accepts the ids and currencies that earlier releases have counted. */
+  public void checkForUndo(List<InputFile> inputs) {
+    undoes = true;
+    files.acceptDamagedIds();
+    check(inputs);
+  }
+
+  /** Makes the Debezium snapshots of an import the first of their tables, unless those have one. */
+  void continueSnapshots(FileImport earlier) {
+    earlier
+        .segments()
+        .forEach(each -> each.stored().getFirstSnapshotsMap().forEach(readerState::putIfAbsent));
+  }
+
+  Map<String, String> firstSnapshots() {
+    return JsonEvents.firstSnapshots(readerState);
+  }
+
+  /** An import of the same files that reports nothing, for {@link #survey}. */
+  Replay silent() {
+    Replay silent =
+        new Replay(plan, new Rejections(line -> {}), Progress.SILENT, now, note -> {}, files);
+    silent.readerState.putAll(readerState);
+    return silent;
+  }
+
+  /**
+   * Reads the rows that a settled file would count, and leaves a stream intact.
+   *
+   * @param streamEnd the offset up to which to read a stream; 0 to read only its head
+   */
+  void survey(InputFile file, long streamEnd, Metrics metrics, Consumer<InputRow> consumer) {
+    FileForm form = Objects.requireNonNull(files.forms().get(file));
+    OptionEffects effects = new OptionEffects(plan, metrics.timeZone(), notes);
+    FileRows handler =
+        new FileRows(effects, effects.timesOf(file.name(), form), plan.columns().rows(), notes);
+    try {
+      InputStream text = file.isRegular() || streamEnd > 0 ? file.readAhead() : null;
+      long end = file.isRegular() || text == null ? Long.MAX_VALUE : streamEnd;
+      Predicate<InputRow> selected =
+          selecting(
+              effects,
+              (row, isDated) -> {
+                consumer.accept(row);
+                return true;
+              });
+      try (RowSource rows = form.opener().open(text == null ? file.openHead() : text)) {
+        readRows(
+            file,
+            form,
+            rows,
+            handler,
+            plan.newAmountParser(metrics, notes),
+            files.newNumberReader(file, notes),
+            form.hasLines(),
+            row -> selected.test(row) && row.span().end() < end);
+      }
+    } catch (IOException e) {
+      // The import counts the lines before the damage, and a repaired file resumes after them.
+      if (!form.hasLines()) {
+        throw CheckedFiles.unreadable(file, 0, e);
+      }
+    } catch (MappingException reportedByTheImport) {
+      // It counts the rows before that one.
+    }
   }
 
   /**
@@ -115,6 +197,18 @@ public final class Replay {
       return new Totals(recorded, duplicate, leftOut, changedKeys, null, false, timeWarning);
     }
 
+    /** Removes the rows that turned out not to have counted from the duplicates. */
+    Totals withoutDuplicates(long rows) {
+      return new Totals(
+          recorded,
+          Math.max(0, duplicate - rows),
+          leftOut,
+          changedKeys,
+          failure,
+          replaced,
+          timeWarning);
+    }
+
     /** Adds up consecutive imports. The last failure and the last warning win. */
     public static Totals sum(List<Totals> all) {
       Totals sum = new Totals(0, 0, 0, 0, null, false, null);
@@ -139,7 +233,6 @@ public final class Replay {
    * counted.
    */
   Totals run(Metrics metrics, LogPositions positions, IncrementSink sink) {
-    readerState.clear();
     RuntimeException unreadable = null;
     AmountParser amounts = plan.newAmountParser(metrics, notes);
     OptionEffects effects = new OptionEffects(plan, metrics.timeZone(), notes);
@@ -225,32 +318,11 @@ public final class Replay {
       boolean mayGrow = positions.tracks(file) && form.hasLines();
       boolean hasText = form.format().hasTypedCells() || content.head().length > 0;
       try (RowSource rows = form.opener().open(content.in())) {
-        if (mayGrow) {
-          rows.holdBackLastLine(line -> isIncomplete(file, line));
-        }
+        Predicate<InputRow> consumer = recording(form, positions, sink, effects);
         NumberReader numbers = files.newNumberReader(file);
-        TotalRows totals =
-            new TotalRows(plan, files.dialect(file), numbers, rows::span, mayGrow, handler);
-        RowHandler first = TotalRows.applies(plan, form) ? totals : handler;
-        RowParser parser =
-            new RowParser(
-                file.name(),
-                form.hasLines() ? totals::span : handler::ordinal,
-                plan.newTimeFormat(form),
-                amounts,
-                normalizer,
-                rejections.sink(file.name(), recording(form, positions, sink, effects)));
-        amounts.readWith(numbers);
-        parser.resume(readerState);
-        handler.passTo(parser);
-        rows.begin(handler);
-        while (rows.readNext(first)) {
-          if (parser.stopped()) {
-            return false;
-          }
+        if (!readRows(file, form, rows, handler, amounts, numbers, mayGrow, consumer)) {
+          return false;
         }
-        totals.finish();
-        leftOut += parser.leftOut();
         // An empty file is normal for a log that was just rotated.
         if (handler.lastLine() == 0 && !positions.isNamedSource()) {
           emptyFiles
@@ -264,6 +336,54 @@ public final class Replay {
     }
   }
 
+  /** Maps the rows of an open file. Returns false if the consumer has stopped. */
+  private boolean readRows(
+      InputFile file,
+      FileForm form,
+      RowSource rows,
+      FileRows handler,
+      AmountParser amounts,
+      NumberReader numbers,
+      boolean mayGrow,
+      Predicate<InputRow> consumer)
+      throws IOException {
+    if (mayGrow) {
+      rows.holdBackLastLine(line -> isIncomplete(file, line));
+    }
+    if (!undoes) {
+      numbers.onMixedCurrencies(problem -> {
+        throw ConnectorException.invalid(
+            file.name()
+                + ": "
+                + problem
+                + ", which cannot be added. Convert them, or count each currency in its own metric with --where");
+      });
+    }
+    TotalRows totals =
+        new TotalRows(plan, files.dialect(file), numbers, rows::span, mayGrow, handler);
+    RowHandler first = TotalRows.applies(plan, form) ? totals : handler;
+    RowParser parser =
+        new RowParser(
+            file.name(),
+            form.hasLines() ? totals::span : handler::ordinal,
+            plan.newTimeFormat(form),
+            amounts,
+            normalizer,
+            rejections.sink(file.name(), consumer));
+    amounts.readWith(numbers);
+    parser.resume(readerState);
+    handler.passTo(parser);
+    rows.begin(handler);
+    while (rows.readNext(first)) {
+      if (parser.stopped()) {
+        return false;
+      }
+    }
+    totals.finish();
+    leftOut += parser.leftOut();
+    return true;
+  }
+
   private String emptyFileMessage(boolean hasText, FileForm form) {
     if (!hasText) {
       return "nothing to count, the file is empty";
@@ -273,8 +393,9 @@ public final class Replay {
         : "nothing to count, there is no event";
   }
 
-  private Predicate<InputRow> recording(
-      FileForm form, LogPositions positions, IncrementSink sink, OptionEffects effects) {
+  /** Dates and selects rows. The consumer also learns whether {@code --at} has dated one. */
+  private Predicate<InputRow> selecting(
+      OptionEffects effects, BiPredicate<InputRow, Boolean> consumer) {
     RowTimes options = plan.columns().rows().times();
     return given -> {
       InputRow row =
@@ -289,16 +410,29 @@ public final class Replay {
         leftOut++;
         return true;
       }
-      // An access log has a fixed time format, so its times need no plausibility check.
-      if (time != null && given.timeMillis() != null && !form.format().isLog()) {
-        times.add(time);
-      }
-      spellings.add(row.labels());
-      if (!plan.columns().changes()) {
-        repeatedIds.add(row);
-      }
-      return sink.record(row, positions.next(row));
+      return consumer.test(row, given.timeMillis() == null);
     };
+  }
+
+  private Predicate<InputRow> recording(
+      FileForm form, LogPositions positions, IncrementSink sink, OptionEffects effects) {
+    return selecting(
+        effects,
+        (row, isDated) -> {
+          if (!positions.includes(row)) {
+            leftOut++;
+            return true;
+          }
+          // An access log has a fixed time format, so its times need no plausibility check.
+          if (row.timeMillis() != null && !isDated && !form.format().isLog()) {
+            times.add(row.timeMillis());
+          }
+          spellings.add(row.labels());
+          if (!plan.columns().changes()) {
+            repeatedIds.add(row);
+          }
+          return sink.record(row, positions.next(row));
+        });
   }
 
   private boolean isIncomplete(InputFile file, long line) {

@@ -32,6 +32,7 @@ import org.tallyring.proto.v1.MetricDefinition;
  * @param fingerprint a hash of the options that determine what the rows count, other than their
  *     {@link org.tallyring.mapping.RowTimes}. Stored imports depend on it
  * @param again whether the files count even if they were imported before
+ * @param resumes whether a file with the lines of an earlier one is that file, whatever its path
  */
 public record ReplayPlan(
     @Nullable ReplayFormat format,
@@ -49,7 +50,8 @@ public record ReplayPlan(
     @Nullable TotalRowPolicy totalRows,
     NewMetrics created,
     long fingerprint,
-    boolean again) {
+    boolean again,
+    boolean resumes) {
 
   private static final String DEFAULT_METRIC = "clicks";
 
@@ -87,7 +89,8 @@ public record ReplayPlan(
         /* totalRows= */ null,
         created,
         /* fingerprint= */ 0,
-        /* again= */ false);
+        /* again= */ false,
+        /* resumes= */ false);
   }
 
   /** The same options with another mapping. */
@@ -108,7 +111,8 @@ public record ReplayPlan(
         totalRows,
         created,
         fingerprint,
-        again);
+        again,
+        resumes);
   }
 
   /** Whether the rows have event ids, which change events derive. */

@@ -32,10 +32,10 @@ import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
+import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.SourcePosition;
 
 /**
  * The cluster and namespace that an import writes to.
@@ -76,10 +76,11 @@ public record ReplayTarget(
   }
 
   private Replay.Totals replay(Replay replay, Runnable onAbort, boolean follows) {
-    try (ServerConnection connection = connection()) {
+    try (ServerConnection connection = connection();
+        ImportLock lock = lock(replay, connection)) {
       NamespaceDefinition existing = definition(connection);
       SourceCheck check = check(replay, connection, existing, follows);
-      LogPositions positions = check == null ? LogPositions.none() : check.check();
+      LogPositions positions = check == null ? LogPositions.none() : check.positions();
       ImportRetention retention = new ImportRetention(this, connection, Instant.now());
       NewScales scales = replay.newScales();
       NamespaceDefinition.Builder template = NamespaceDefinition.newBuilder();
@@ -95,6 +96,15 @@ public record ReplayTarget(
         replay.files().inspectDeltas(scales, metrics);
       }
       replay.requireMetric(metrics);
+      Segment lastAdded = null;
+      if (check != null) {
+        check.check(metrics);
+        lastAdded = check.lastAdded();
+        if (lock != null) {
+          lock.requireHeld();
+        }
+        check.incomplete().forEach(each -> ReplayUndo.undo(this, replay.plan(), each));
+      }
       template.mergeFrom(retention.prepare(replay, existing));
       if (follows && !scales.dependOnRows()) {
         pending.create(pending.names());
@@ -108,6 +118,11 @@ public record ReplayTarget(
               InstantSource.system(),
               replay.rejections()::add,
               onAbort)) {
+        if (lock != null && lastAdded != null) {
+          sink.whenStored(lastAdded, lock::close);
+        } else if (lock != null) {
+          lock.close();
+        }
         Replay.Totals totals = replay.run(metrics, positions, sink);
         if (totals.failure() == null
             && replay.rejections().count() == 0
@@ -121,12 +136,31 @@ public record ReplayTarget(
         // After a failure the cluster may be unreachable, and the totals must still be reported.
         if (totals.failure() == null) {
           retention.finish(sink.times());
-          if (check != null) {
-            check.requireNoRace(() -> history(connection));
+          if (check != null && check.resumesSegments() && !sink.hasRejections()) {
+            return totals.withoutDuplicates(check.reportUncounted(history(connection)));
           }
         }
         return totals;
       }
+    }
+  }
+
+  /** Returns null if the import can add no closed segment. */
+  private @Nullable ImportLock lock(Replay replay, ServerConnection connection) {
+    if (replay.files().forms().keySet().stream().noneMatch(InputFile::isRegular)) {
+      return null;
+    }
+    var stub = CounterServiceGrpc.newBlockingStub(connection.channel());
+    try {
+      return new ImportLock(
+          this,
+          request -> !callWithRetries(connection, stub, each -> send(each, request)).getIsLocked(),
+          request -> !send(stub.withDeadlineAfter(ImportLock.RENEWAL), request).getIsLocked());
+    } catch (ConnectorException e) {
+      if (Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
+        throw e;
+      }
+      return null;
     }
   }
 
@@ -190,7 +224,7 @@ public record ReplayTarget(
     try (ServerConnection connection = connection()) {
       history(connection).all().stream()
           .filter(each -> each.source().equals(source))
-          .forEach(each -> begun.add(each.name().file()));
+          .forEach(each -> begun.add(each.identity().getFile()));
     }
     for (Path path : earlier) {
       byte[] head = InputFile.of(path.toString(), InputStream.nullInputStream()).head();
@@ -201,24 +235,27 @@ public record ReplayTarget(
     return null;
   }
 
-  /** Queries the earlier imports. The result queries the connection again. */
+  /** Queries the earlier imports. */
   ImportHistory history(ServerConnection connection) {
+    GetSourcePositionsRequest request =
+        GetSourcePositionsRequest.newBuilder()
+            .setNamespace(namespace)
+            .setSource(Objects.requireNonNullElse(source, ImportHistory.DEFAULT_SOURCE))
+            .setAllSources(true)
+            .setAbridged(true)
+            .build();
+    var stub = CounterServiceGrpc.newBlockingStub(connection.channel());
     return new ImportHistory(
-        source,
-        request ->
-            callWithRetries(
-                connection,
-                CounterServiceGrpc.newBlockingStub(connection.channel()),
-                stub -> positionsIfAny(stub, request.setNamespace(namespace).build())));
+        source, callWithRetries(connection, stub, each -> send(each, request)).getPositionsList());
   }
 
-  private static List<SourcePosition> positionsIfAny(
+  private static GetSourcePositionsResponse send(
       CounterServiceGrpc.CounterServiceBlockingStub stub, GetSourcePositionsRequest request) {
     try {
-      return stub.getSourcePositions(request).getPositionsList();
+      return stub.getSourcePositions(request);
     } catch (StatusRuntimeException failure) {
       if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
-        return List.of();
+        return GetSourcePositionsResponse.getDefaultInstance();
       }
       throw failure;
     }

@@ -1,6 +1,8 @@
 package org.tallyring.files;
 
 import com.google.common.collect.Sets;
+import java.io.InputStream;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -37,6 +39,9 @@ public final class ReplayUndo implements AutoCloseable {
   private final ReplayPlan plan;
   private @Nullable Match match;
 
+  /** The name of the only segment to undo; null for all. */
+  private @Nullable String only;
+
   private enum Pass {
     DETECTED,
     STREAM,
@@ -63,6 +68,37 @@ public final class ReplayUndo implements AutoCloseable {
     this.target = target;
     this.client = target.client().build();
     this.connection = target.connection();
+  }
+
+  /**
+   * Undoes a segment whose last line was incomplete, so that it can count again.
+   *
+   * @throws ConnectorException if it cannot be undone
+   */
+  static void undo(ReplayTarget target, ReplayPlan plan, ImportMatcher.Incomplete incomplete) {
+    String name = incomplete.input().file().name();
+    List<InputFile> file = List.of(InputFile.of(name, InputStream.nullInputStream()));
+    file.getFirst().endAt(incomplete.line().countedBytes());
+    Function<ReplayPlan, Replay> replays =
+        each -> {
+          Replay replay =
+              new Replay(
+                  each, new Rejections(line -> {}), Progress.SILENT, Instant.now(), note -> {});
+          replay.checkForUndo(file);
+          return replay;
+        };
+    String problem = incomplete.line().describe(name);
+    try (ReplayUndo undo = new ReplayUndo(target, plan)) {
+      undo.only = incomplete.segment().name();
+      if (undo.check(replays) == 0) {
+        throw ConnectorException.failed("the earlier lines were not found");
+      }
+      undo.takeBack(replays);
+    } catch (ConnectorException e) {
+      throw ConnectorException.failed(
+          problem + ". Correcting it needs an undo, which failed: " + e.getMessage(), e);
+    }
+    target.notes().accept(problem + ". The lines of that import were undone, and count again");
   }
 
   /**
@@ -138,7 +174,7 @@ public final class ReplayUndo implements AutoCloseable {
     }
     NamespaceMetrics metrics = target.metrics(connection, replay.plan());
     replay.requireMetric(metrics);
-    LogPositions positions = ImportMatcher.forUndo(history, replay);
+    LogPositions positions = ImportMatcher.forUndo(history, replay, only);
     replay.files().settle(metrics, positions, reading == Pass.DETECTED);
     switch (reading) {
       case POINT -> replay.files().assumeMark(DecimalMark.POINT);

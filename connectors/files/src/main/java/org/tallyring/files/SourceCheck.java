@@ -1,77 +1,65 @@
 package org.tallyring.files;
 
-import static java.util.function.Predicate.not;
-
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.Charset;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.CountedLines.Changed;
 import org.tallyring.files.CountedLines.Difference;
 import org.tallyring.files.CountedLines.Shorter;
 import org.tallyring.files.ImportMatcher.Input;
-import org.tallyring.files.LogPositions.Assignment;
-import org.tallyring.files.follow.LogPart;
 import org.tallyring.files.follow.RotatedFiles;
+import org.tallyring.mapping.ColumnRef;
+import org.tallyring.mapping.InputRow;
+import org.tallyring.mapping.LineSpan;
+import org.tallyring.mapping.RowCondition;
+import org.tallyring.proto.internal.v1.ImportSegment;
+import org.tallyring.proto.internal.v1.LastLine;
+import org.tallyring.proto.internal.v1.RowDigest;
+import org.tallyring.proto.internal.v1.StoredCondition;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
  * Ensures, before anything is recorded, that no row of an import would be lost or count twice. The
- * rows that a file does not {@linkplain ImportMatcher resume} must not be those of another import
- * into their metrics, or of another file of the command. Not thread-safe.
- *
- * <p>A file that ends before its last counted line is a conflict, unless the longer one is an input
- * too or its name is a rotated one. The counted part of a pipe is copied to a temporary file for
- * the comparison.
+ * rows that a file does not {@linkplain ImportMatcher resume} become a new segment, unless they
+ * {@linkplain RowComparison repeat} another import into their metrics, or another file of the
+ * command. Not thread-safe.
  *
  * <p>A file keeps the quoting and the leading total rows that its first import detected, until that
  * import is undone.
  */
 final class SourceCheck {
 
-  /** Leaves room for other sources among the parts that a range stores. */
-  private static final int MAX_IMPORTS = 8_000;
-
-  /** The length of a file whose rows are not lines. Its ordinals lie below it. */
-  private static final long WHOLE_FILE = 1L << 40;
-
   private final ImportHistory history;
+  private final Replay replay;
   private final ReplayPlan plan;
-  private final Instant now;
   private final Duration idHorizon;
-  private final OptionEffects effects;
+  private final OptionalLong expiredUntil;
   private final boolean follows;
   private final Consumer<String> notes;
   private final ImportMatcher matcher;
+  private final Map<InputFile, FileImport> resumed = new HashMap<>();
 
-  /** The imports of regular files that this command begins. */
-  private final List<Assignment> begun = new ArrayList<>();
+  /** The segments that this command adds, in the order of its rows. */
+  private final List<Segment> added = new ArrayList<>();
 
-  /** The first file of each import that this command resumes or begins. */
-  private final IdentityHashMap<FileImport, Input> given = new IdentityHashMap<>();
-
-  private final Set<Long> samples = new HashSet<>();
+  /** The file of each closed segment that this command resumes, by the name of the segment. */
+  private final Map<String, InputFile> resumedSegments = new HashMap<>();
 
   /**
-   * Creates a check.
+   * Finds the imports that the files resume.
    *
    * @param namespace the definition, or the default instance if the import creates it
    * @param follows whether the files are those of a followed log, which cannot overlap
@@ -83,277 +71,447 @@ final class SourceCheck {
       boolean follows,
       Consumer<String> notes) {
     this.history = history;
+    this.replay = replay;
     this.plan = replay.plan();
-    this.now = replay.now();
     this.idHorizon = Duration.ofMillis(Namespaces.eventIdHorizonMillis(namespace));
-    this.effects = new OptionEffects(plan, Namespaces.zoneUnlessUtc(namespace), notes);
+    this.expiredUntil = history.expiredUntil();
     this.follows = follows;
     this.notes = notes;
     matcher = new ImportMatcher(history, replay, plan.again());
-  }
-
-  /**
-   * Returns the positions to record the files at.
-   *
-   * @throws ConnectorException if rows would be lost or counted twice
-   */
-  LogPositions check() {
-    history.all().forEach(each -> samples.addAll(each.name().sketch().samples()));
-    Map<InputFile, FileImport> resumed = new HashMap<>();
     for (Input input : matcher.inputs()) {
       FileImport found = matcher.resume(input, notes);
       if (found != null) {
         resumed.put(input.file(), found);
-        given.putIfAbsent(found, input);
+        found.segments().stream()
+            .filter(each -> !each.isOpen())
+            .forEach(each -> resumedSegments.put(each.name(), input.file()));
+        replay.continueSnapshots(found);
       }
     }
-    for (Input input : matcher.inputs()) {
-      try {
-        check(input, resumed.get(input.file()));
-      } catch (IOException e) {
-        throw CheckedFiles.unreadable(input.file(), 0, e);
-      }
+    if (resumed.size() < matcher.inputs().size() && !plan.again()) {
+      Set<String> metrics = Set.copyOf(plan.fixedMetrics());
+      history.all().stream()
+          .filter(each -> each.source().equals(history.source()) && each.countsAny(metrics))
+          .forEach(replay::continueSnapshots);
     }
-    if (!history.isNamed() && !begun.isEmpty() && imports().count() > MAX_IMPORTS) {
-      throw ConnectorException.failed(
-          "a namespace remembers at most "
-              + MAX_IMPORTS
-              + " imported files. Nothing was counted. Import into another namespace, or from standard input, which is not remembered");
-    }
+  }
+
+  /** The positions to record the files at, which {@link #check} completes. */
+  LogPositions positions() {
     return matcher.positions();
   }
 
-  private Stream<FileImport> imports() {
-    return Stream.concat(history.all().stream(), begun.stream().map(Assignment::to));
+  List<ImportMatcher.Incomplete> incomplete() {
+    return matcher.incomplete();
   }
 
-  private void check(Input input, @Nullable FileImport stored) throws IOException {
-    if (matcher.beginsCopy(input)) {
-      begin(input, survey(input, 0, List.of()), /* sharesStart= */ false);
-      return;
-    }
-    List<FileImport> sameStart = new ArrayList<>(history.startingLike(input.start().head()));
-    FileImport own = stored == null ? continueBegun(input, sameStart) : stored;
-    if (stored != null
-        && !input.equals(given.get(stored))
-        && input.compare(stored.lines()) instanceof Changed changed) {
-      throw conflict(changed.describe(input.file().name()));
-    }
-    sameStart.remove(own);
-    FileSurvey survey = survey(input, own == null ? 0 : own.limit(), sameStart);
-    Set<String> metrics = survey.metrics();
-    Predicate<FileImport> isRival =
-        other -> !other.equals(own) && other.countsAny(metrics) && !areIdsRetained(other.name());
-    List<FileImport> repeated = sameStart.stream().filter(isRival.and(survey::repeats)).toList();
-    for (FileImport other : repeated) {
-      Difference difference = input.compare(other.lines());
-      if (difference == null) {
-        throw conflict(input.file().name() + " was already imported " + howItDiffers(other));
+  /** The last segment that this command adds; null if it adds none. */
+  @Nullable Segment lastAdded() {
+    return added.isEmpty() ? null : added.getLast();
+  }
+
+  /**
+   * Compares the new rows of the settled files.
+   *
+   * @throws ConnectorException if rows would be lost or counted twice
+   */
+  void check(NamespaceMetrics metrics) {
+    Replay surveys = replay.silent();
+    for (Input input : matcher.inputs()) {
+      check(input, surveys, metrics);
+      if (added.size() > ImportHistory.MAX_SEGMENTS) {
+        throw ConnectorException.failed(
+            "one command can import at most %d new files. Nothing was counted. Import them in several commands, the oldest first"
+                .formatted(ImportHistory.MAX_SEGMENTS));
       }
-      if (own == null && difference instanceof Shorter && isOlderVersion(input, other)) {
-        notes.accept(input.file().name() + " is skipped: a longer version of it was imported");
-        matcher.positions().skip(input.file());
-        return;
-      }
-      if (own == null && !isAnotherFile(input, survey, other)) {
-        throw conflict(difference.describe(input.file().name()));
-      }
-    }
-    List<FileImport> rivals = follows ? List.of() : imports().filter(isRival).toList();
-    rivals.forEach(other -> requireNoSamples(input, survey, other, own == null));
-    if (own == null) {
-      requireNoSegments(input, survey, rivals.stream().filter(not(sameStart::contains)));
-      begin(input, survey, !repeated.isEmpty());
-    } else {
-      if (!follows && !survey.hasUntimedRows() && !areIdsRetained(own.name())) {
-        requireNoOverlap(
-            input,
-            "its own earlier lines",
-            survey.overlap(own.name().sketch(), /* isInput= */ true));
-      }
-      own.reserve(survey.last());
     }
   }
 
-  /** Assigns a file that is a copy of an earlier input, or a longer version, to its import. */
-  private @Nullable FileImport continueBegun(Input input, List<FileImport> sameStart) {
-    for (Assignment earlier : begun) {
-      if (LogPart.startsWith(input.start().head(), earlier.to().name().file())) {
-        if (input.compare(earlier.to().lines()) == null) {
-          matcher.positions().assign(input.file(), earlier);
-          return earlier.to();
-        }
-        sameStart.add(earlier.to());
-      }
-    }
-    return null;
-  }
-
-  private FileSurvey survey(Input input, long from, List<FileImport> sameStart) throws IOException {
-    InputFile file = input.file();
+  private void check(Input input, Replay surveys, NamespaceMetrics metrics) {
+    boolean isCopy = matcher.beginsCopy(input);
+    FileImport own = isCopy ? null : ownImport(input);
+    List<FileImport> sameStart =
+        isCopy
+            ? List.of()
+            : history.startingLike(input.start().head()).stream()
+                .filter(each -> !each.equals(own))
+                .toList();
     // A stream may never end, so it is read only as far as another import has.
-    long end =
-        file.isRegular()
-            ? Long.MAX_VALUE
-            : sameStart.stream().mapToLong(FileImport::limit).max().orElse(0);
-    InputStream text = end == 0 ? null : file.readAhead();
-    try (RowSource rows = input.form().opener().open(text == null ? file.openHead() : text)) {
-      Consumer<String> times = effects.timesOf(file.name(), input.form());
-      FileSurvey survey = new FileSurvey(plan, input.form(), times, rows, from, sameStart, samples);
-      try {
-        survey.read(text == null ? Long.MAX_VALUE : end);
-      } catch (IOException e) {
-        // The import counts the lines before the damage, and a repaired file resumes after them.
-        if (!input.form().hasLines()) {
-          throw e;
+    long streamEnd = sameStart.stream().mapToLong(FileImport::end).max().orElse(0);
+    // The imports that would have counted a new row, if their file were this one.
+    Set<FileImport> selecting = new HashSet<>();
+    Map<FileImport, Long> ends = new HashMap<>();
+    sameStart.forEach(each -> ends.put(each, each.end()));
+    Map<Long, FileSurvey> gaps = new TreeMap<>();
+    surveys.survey(
+        input.file(),
+        streamEnd,
+        metrics,
+        row -> {
+          long gap = gapOf(row, own);
+          if (gap >= 0) {
+            gaps.computeIfAbsent(gap, absent -> new FileSurvey()).add(row);
+            Long time = row.timeMillis();
+            ends.forEach((other, end) -> {
+              if (row.span().start() < end
+                  && (time == null || other.times().excluding(time) == null)) {
+                selecting.add(other);
+              }
+            });
+          }
+        });
+    Set<FileImport> unrelated = new HashSet<>();
+    for (FileImport other : sameStart) {
+      if (gaps.values().stream().anyMatch(survey -> isRival(input, survey, other))) {
+        Difference difference = input.compare(new CountedLines(other));
+        if (difference == null && (excludesRowsOf(other) || isDatedApart(other))) {
+          unrelated.add(other);
+        } else if (own == null && difference instanceof Shorter && isOlderVersion(input, other)) {
+          notes.accept(input.file().name() + " is skipped: a longer version of it was imported");
+          matcher.positions().skip(input.file());
+          return;
+        } else if (selecting.contains(other)) {
+          requireOtherLines(input, own == null, other, difference);
         }
       }
-      return survey;
     }
+    if (!isCopy && !follows) {
+      gaps.forEach((from, survey) -> {
+        requireNotExpired(input, survey, metrics);
+        requireNewRows(
+            input,
+            own,
+            from,
+            survey,
+            unrelated,
+            consumer ->
+                surveys.survey(
+                    input.file(),
+                    streamEnd,
+                    metrics,
+                    row -> {
+                      if (gapOf(row, own) == from) {
+                        consumer.accept(row);
+                      }
+                    }));
+      });
+    }
+    FileImport target = own;
+    String rowName = input.start().rowName();
+    if (input.file().isRegular()) {
+      if (target == null) {
+        String file = Objects.requireNonNullElse(rowName, input.start().headName());
+        target = matcher.begin(input, file, history.nextNumber());
+      }
+      for (Map.Entry<Long, FileSurvey> gap : gaps.entrySet()) {
+        add(input, target, gap.getKey(), gap.getValue(), surveys.firstSnapshots());
+      }
+    } else if (target != null || rowName != null) {
+      // The name of a stream must not depend on how much of it has arrived.
+      ImportMatcher.open(
+          target == null ? matcher.begin(input, Objects.requireNonNull(rowName), 0) : target);
+    }
+  }
+
+  /** The import that a file resumes, which an earlier file of the command may have extended. */
+  private @Nullable FileImport ownImport(Input input) {
+    FileImport own = resumed.get(input.file());
+    if (own == null) {
+      return added.isEmpty() ? null : matcher.resume(input, note -> {});
+    }
+    Input first = Objects.requireNonNull(matcher.inputOf(own));
+    if (first.index() != input.index()
+        && input.compare(new CountedLines(own)) instanceof Changed changed) {
+      throw conflict(input, own, changed.describe(input.file().name()));
+    }
+    return own;
+  }
+
+  /** The offset of the new segment that a row belongs to; -1 if it is not new. */
+  private long gapOf(InputRow row, @Nullable FileImport own) {
+    long start = row.span().start();
+    if (own == null) {
+      return 0;
+    }
+    boolean hasExpired = expiredUntil.isPresent() && start < own.end();
+    return own.segmentAt(start) != null || hasExpired ? -1 : own.gapAt(start);
+  }
+
+  /** Whether another import could have counted the same events. */
+  private boolean isRival(Input input, FileSurvey survey, FileImport other) {
+    // A name for the source says that its other files are not those of the default source.
+    return other.countsAny(survey.metrics())
+        && (!history.isNamed()
+            || other.source().equals(history.source())
+            || matcher.isSameFile(input, other))
+        && !(survey.hasIds() && areIdsRetained(other));
   }
 
   /** Whether event ids deduplicate the rows that this import has in common with another. */
-  private boolean areIdsRetained(ImportName other) {
-    return plan.hasEventIds()
-        && Objects.equals(other.options(), plan.fingerprint())
-        && other.began() != null
-        && other.began() > now.minus(idHorizon).toEpochMilli();
+  private boolean areIdsRetained(FileImport other) {
+    long since = replay.now().minus(idHorizon).toEpochMilli();
+    return other.identity().getOptions() == plan.fingerprint()
+        && other.segments().stream().allMatch(each -> each.stored().getBeganMillis() > since);
   }
 
-  /** The copy of a copytruncate lacks the lines that were written just before the truncation. */
-  private boolean isOlderVersion(Input input, FileImport longer) {
-    Input original = given.get(longer);
-    return matcher.fits(longer)
-        && !input.file().isFollowed()
-        && (original == null
-            ? RotatedFiles.hasRotatedName(input.file().name())
-            : LogPart.startsWith(original.start().head(), input.start().headName()));
-  }
-
-  /** Whether a file shares only its first row with that of another import. */
-  private boolean isAnotherFile(Input input, FileSurvey survey, FileImport other) {
-    Input original = given.get(other);
-    return (original != null && !original.start().headName().equals(input.start().headName()))
-        || isDatedApart(other)
-        || (!history.isNamed() && survey.isUnrelatedTo(other.name().sketch()));
+  /** Whether no line can meet the conditions of both imports. */
+  private boolean excludesRowsOf(FileImport other) {
+    return other.segments().stream()
+        .flatMap(each -> each.stored().getConditionsList().stream())
+        .map(each ->
+            new RowCondition(
+                "--where",
+                new ColumnRef("--where", each.getColumn()),
+                RowCondition.Operator.valueOf(each.getOperator()),
+                each.getValuesList(),
+                /* mark= */ null))
+        .anyMatch(theirs -> plan.columns().rows().where().stream().anyMatch(theirs::excludes));
   }
 
   /** Whether {@code --at} dates the rows of both imports, at different times. */
   private boolean isDatedApart(FileImport other) {
     Long at = plan.columns().rows().times().at();
-    Long otherAt = other.name().times().at();
+    Long otherAt = other.times().at();
     return plan.columns().time() == null && at != null && otherAt != null && !at.equals(otherAt);
   }
 
-  private void requireNoSamples(Input input, FileSurvey survey, FileImport other, boolean isNew) {
-    Input original = given.get(other);
-    String origin = original == null ? "a file that was imported before" : original.file().name();
-    if (isNew && !isDatedApart(other) && survey.hasRowsOf(other.name().sketch())) {
-      throw conflict(input.file().name() + " has the rows of " + origin);
-    }
-    requireNoOverlap(input, origin, survey.overlap(other.name().sketch(), original != null));
+  /** The copy of a copytruncate lacks the lines that were written just before the truncation. */
+  private boolean isOlderVersion(Input input, FileImport longer) {
+    return matcher.fits(longer)
+        && !input.file().isFollowed()
+        && matcher.isSameFile(input, longer)
+        && RotatedFiles.hasRotatedName(input.file().name());
   }
 
-  /** Searches for the last rows of the imports that have counted more than they have sketched. */
-  private void requireNoSegments(Input input, FileSurvey survey, Stream<FileImport> rivals)
-      throws IOException {
-    List<FileImport> grown =
-        rivals
-            .filter(other -> other.counted() > other.name().length())
-            .filter(other -> other.name().began() != null || !plan.hasEventIds())
-            .toList();
-    Charset charset = input.form().charset();
-    if (!grown.isEmpty() && charset != null && input.file().isRegular()) {
-      try (LineSource lines = FileFormatDetector.lineSource(input.file().open(), charset)) {
-        long line = new OverlapDetector(grown).find(lines, survey);
-        requireNoOverlap(input, "a file that was imported before", line);
+  /** Fails if a file has the lines of another import that starts like it, or is a version of it. */
+  private void requireOtherLines(
+      Input input, boolean isNew, FileImport other, @Nullable Difference difference) {
+    String name = input.file().name();
+    if (difference == null && matcher.fits(other)) {
+      if (isNew) {
+        throw conflict(
+            input,
+            other,
+            "%s begins with all lines of %s".formatted(name, describe(input, other)),
+            "If it is that file under another name, add --resume");
       }
-    }
-  }
-
-  private void requireNoOverlap(Input input, String origin, long line) {
-    if (line > 0) {
+    } else if (difference == null) {
       throw conflict(
-          "%s overlaps %s: line %d is in both".formatted(input.file().name(), origin, line));
+          input,
+          other,
+          "%s was already imported %s%s"
+              .formatted(name, howItDiffers(other), asOther(input, other)));
+    } else if (isNew && !isDatedApart(other) && (other.isOpen() || isReissue(input, other))) {
+      throw conflict(input, other, difference.describe(name) + asOther(input, other));
     }
   }
 
-  /**
-   * Begins the import of a new file.
-   *
-   * @param sharesStart whether another file has its first row, which then does not identify it
-   */
-  private void begin(Input input, FileSurvey survey, boolean sharesStart) {
-    String rowName = sharesStart ? null : input.start().rowName();
-    if (!input.file().isRegular()) {
-      // The name of a stream must not depend on how much of it has arrived.
-      if (rowName != null) {
-        FileImport stream = matcher.begin(rowName, input.index(), null, 0, RowSketch.NONE);
-        matcher.positions().assign(input.file(), new Assignment(stream));
-      }
-      return;
-    }
-    // Two commands that start together must choose the same name, unless both are to count.
-    Instant began = plan.again() ? now : now.truncatedTo(ChronoUnit.MINUTES);
-    FileImport added =
-        matcher.begin(
-            Objects.requireNonNullElse(rowName, input.start().headName()),
-            input.index(),
-            survey.hasUntimedRows() || plan.hasEventIds() || plan.again()
-                ? began.toEpochMilli()
-                : null,
-            input.form().hasLines() ? survey.last().end() : WHOLE_FILE,
-            survey.sketch());
-    Assignment assignment = new Assignment(added);
-    matcher.positions().assign(input.file(), assignment);
-    if (!survey.isEmpty()) {
-      added.metrics().addAll(survey.metrics());
-      added.reserve(survey.last());
-      begun.add(assignment);
-      given.put(added, input);
-      samples.addAll(added.name().sketch().samples());
+  /** Whether a file replaces one that has the same first row, with the same time. */
+  private boolean isReissue(Input input, FileImport other) {
+    return (input.hasPathOf(other) || !input.file().isRegular())
+        && other.segments().stream()
+            .noneMatch(each -> each.stored().getDigest().getHasUntimedRows());
+  }
+
+  private void requireNotExpired(Input input, FileSurvey survey, NamespaceMetrics metrics) {
+    RowDigest digest = survey.digest();
+    long earliest =
+        digest.hasFirstSecond() || !input.file().isRegular()
+            ? Duration.ofSeconds(digest.getFirstSecond()).toMillis()
+            : input.location().getModifiedMillis();
+    if (expiredUntil.isPresent()
+        && (digest.hasFirstSecond() || input.file().isRegular())
+        && earliest <= expiredUntil.getAsLong()
+        && survey.metrics().stream().anyMatch(metrics::existed)) {
+      throw ConnectorException.failed(
+          "%s may have been imported before: the namespace remembers its last %d files, and no longer those up to %s. Nothing was counted. To count only later rows, add --start. If all rows are new events, add --again"
+              .formatted(
+                  input.file().name(),
+                  ImportHistory.MAX_SEGMENTS,
+                  Instant.ofEpochMilli(expiredUntil.getAsLong())));
     }
   }
 
-  /**
-   * Fails if another command has imported one of the new files since the check. Their names differ
-   * only if the file has grown between their checks, or has no times and a minute has ended.
-   *
-   * @param later queries the imports again
-   */
-  void requireNoRace(Supplier<ImportHistory> later) {
-    if (begun.isEmpty() || plan.hasEventIds() || plan.again()) {
-      return;
-    }
-    Set<String> known = imports().map(each -> each.name().text()).collect(Collectors.toSet());
-    for (FileImport other : later.get().all()) {
-      if (!known.contains(other.name().text()) && other.name().copy() == 0 && matcher.fits(other)) {
-        for (Assignment own : begun) {
-          Input input = Objects.requireNonNull(given.get(own.to()));
-          if (other.name().file().equals(own.to().name().file())
-              && input.compare(other.lines()) == null) {
-            throw ConnectorException.failed(
-                "another command has imported %s at the same time, so its rows have counted twice. Run this command once with --undo"
-                    .formatted(input.file().name()));
-          }
+  private void requireNewRows(
+      Input input,
+      @Nullable FileImport own,
+      long from,
+      FileSurvey survey,
+      Set<FileImport> unrelated,
+      Consumer<Consumer<InputRow>> reread) {
+    boolean isLog = input.form().format().isLog();
+    List<FileImport> rivals =
+        history.all().stream()
+            .filter(other -> !unrelated.contains(other) && isRival(input, survey, other))
+            // Distinct events without a time have equal rows, also within one file.
+            .filter(other -> !other.equals(own) || !survey.digest().getHasUntimedRows())
+            .toList();
+    RowComparison comparison = new RowComparison(survey, from == 0, isLog, rivals, reread);
+    for (FileImport other : rivals) {
+      if (comparison.meets(other)) {
+        // A log can have equal lines on both sides of a rotation, within one second.
+        boolean mayAdjoin = other.equals(own) || (isLog && matcher.inputOf(other) != null);
+        String repetition = comparison.repetition(other, input.hasPathOf(other), mayAdjoin);
+        if (repetition != null) {
+          String origin = other.equals(own) ? "its own earlier lines" : describe(input, other);
+          throw conflict(input, other, input.file().name() + " " + repetition.formatted(origin));
         }
       }
     }
+  }
+
+  private void add(
+      Input input, FileImport to, long from, FileSurvey survey, Map<String, String> snapshots) {
+    LineSpan last = survey.last();
+    ImportSegment.Builder stored =
+        input.location().toBuilder()
+            .setIdentity(to.identity())
+            .setFrom(from)
+            .setLast(
+                LastLine.newBuilder()
+                    .setStart(last.start())
+                    .setEnd(last.end())
+                    .setChecksum(last.checksum()))
+            .setDigest(survey.digest())
+            .putAllFirstSnapshots(snapshots);
+    if (stored.getDigest().getHasUntimedRows() || plan.hasEventIds()) {
+      stored.setBeganMillis(
+          (plan.again() ? replay.now() : replay.now().truncatedTo(ChronoUnit.MINUTES))
+              .toEpochMilli());
+    }
+    for (RowCondition each : plan.columns().rows().where()) {
+      stored.addConditions(
+          StoredCondition.newBuilder()
+              .setColumn(each.column().text())
+              .setOperator(each.operator().name())
+              .addAllValues(each.values()));
+    }
+    while (stored.build().getSerializedSize() > Segment.MAX_STORED_BYTES) {
+      if (stored.getConditionsCount() > 0
+          && stored.getConditions(0).getSerializedSize() > Segment.MAX_STORED_BYTES / 10) {
+        // Without a condition, a later import with other options fails instead of counting.
+        stored.removeConditions(0);
+      } else if (survey.shrink()) {
+        stored.setDigest(survey.digest());
+      } else if (stored.getConditionsCount() > 0) {
+        stored.clearConditions();
+      } else {
+        throw ConnectorException.failed(
+            "%s has the change events of %d tables, which one import cannot remember. Nothing was counted. Select a table with --where source.table=NAME"
+                .formatted(input.file().name(), snapshots.size()));
+      }
+    }
+    Segment segment = history.number(stored);
+    segment.metrics().addAll(survey.metrics());
+    to.add(segment);
+    added.add(segment);
+  }
+
+  /** Whether the command resumes rows that an earlier one may have failed to count. */
+  boolean resumesSegments() {
+    return !resumedSegments.isEmpty();
+  }
+
+  /**
+   * Reports the rows of resumed segments that the cluster has rejected earlier. Their ranges have
+   * since passed their positions, and so take them for duplicates.
+   *
+   * @param later the imports after all rows were sent
+   * @return the number of rows that were reported as rejected
+   */
+  long reportUncounted(ImportHistory later) {
+    long all = 0;
+    for (FileImport each : later.all()) {
+      for (Segment segment : each.segments()) {
+        InputFile file = resumedSegments.get(segment.name());
+        if (file == null || segment.uncounted() == 0) {
+          continue;
+        }
+        RowDigest digest = segment.stored().getDigest();
+        long rows =
+            Math.ceilDiv(
+                segment.uncounted(), Math.ceilDiv(digest.getIncrements(), digest.getRows()));
+        if (plan.hasEventIds()) {
+          notes.accept(
+              "%s: %d of its rows never counted from it, because their event ids were known or the cluster rejected them"
+                  .formatted(file.name(), rows));
+        } else {
+          all += rows;
+          replay
+              .rejections()
+              .add(
+                  file.name(),
+                  "the cluster rejected %d of its rows in an earlier import, and they have not counted. Import those rows from a file of their own, with --again"
+                      .formatted(rows),
+                  rows);
+        }
+      }
+    }
+    return all;
+  }
+
+  private String describe(Input input, FileImport other) {
+    Input original = matcher.inputOf(other);
+    if (original != null) {
+      return original.file().name();
+    }
+    return isElsewhere(input, other)
+        ? other.path()
+        : "a file that was imported before" + (other.path().isEmpty() ? "" : " from that path");
+  }
+
+  private String asOther(Input input, FileImport other) {
+    return isElsewhere(input, other) ? " (as " + describe(input, other) + ")" : "";
+  }
+
+  private static boolean isElsewhere(Input input, FileImport other) {
+    return !other.path().isEmpty() && !other.path().equals(input.location().getPath());
   }
 
   private String howItDiffers(FileImport other) {
     if (!other.source().equals(history.source())) {
       return history.isNamed() ? "without --source" : "with --source " + other.source();
     }
-    return Objects.equals(other.name().options(), plan.fingerprint())
+    return other.identity().getOptions() == plan.fingerprint()
         ? "with another --start, --end or --at"
         : "with other options";
   }
 
-  private ConnectorException conflict(String what) {
+  private ConnectorException conflict(Input input, FileImport other, String what) {
+    OptionalLong last =
+        other.segments().stream()
+            .map(each -> each.stored().getDigest())
+            .filter(RowDigest::hasLastSecond)
+            .mapToLong(RowDigest::getLastSecond)
+            .max();
+    String later =
+        last.isEmpty()
+            ? ""
+            : "To count only the later rows, add --start %s. "
+                .formatted(Instant.ofEpochSecond(last.getAsLong() + 1));
+    return conflict(
+        input,
+        other,
+        what,
+        later + "To replace the earlier import, first repeat its command with --undo");
+  }
+
+  private ConnectorException conflict(
+      Input input, FileImport other, String what, String ifSameEvents) {
+    String option;
+    if (matcher.isSameFile(input, other) && !plan.resumes()) {
+      option = "add --again";
+    } else {
+      option = "import it separately, with a --source of its own";
+    }
+    boolean isUntimed =
+        other.segments().stream().anyMatch(each -> each.stored().getDigest().getHasUntimedRows());
     return ConnectorException.failed(
-        (history.isNamed() ? "source " + history.source() + ": " : "")
-            + what
-            + ". Nothing was counted. To replace the earlier import, repeat its command with --undo on the original file, or delete the metric; then import again. To add rows, import only the new ones, for example with --start or --end. If all rows are new events, add --again");
+        "%s%s. Nothing was counted. %s. If its rows are other events, %s"
+            .formatted(
+                history.isNamed() ? "source " + history.source() + ": " : "",
+                what,
+                ifSameEvents,
+                isUntimed ? "date them with --at, or " + option : option));
   }
 }

@@ -1,7 +1,6 @@
 package org.tallyring.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,7 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
@@ -43,6 +41,8 @@ import org.tallyring.mapping.InputRow;
 import org.tallyring.mapping.MappingOptions;
 import org.tallyring.mapping.RowOptions;
 import org.tallyring.mapping.RowTimes;
+import org.tallyring.proto.internal.v1.ImportSegment;
+import org.tallyring.proto.internal.v1.LastLine;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -74,7 +74,8 @@ final class SourceCheckTest {
           .build();
   private Instant now = Instant.parse("2026-04-01T00:00:30Z");
   private long counted;
-  private @Nullable SourceCheck check;
+  private List<ImportMatcher.Incomplete> incomplete = List.of();
+  private boolean resumes;
 
   @ParameterizedTest
   @CsvSource({"UTF-8,LF", "UTF-8,CRLF", "UTF-8,CR", "UTF-16LE,CRLF", "UTF-16BE,LF"})
@@ -89,13 +90,14 @@ final class SourceCheckTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void anAppendToACountedRowIsAConflict(int rows) throws IOException {
+  void anAppendToACountedRowUndoesItsSegment(int rows) throws IOException {
     String text = (HEADER + rows(0, rows)).strip();
     replay(text);
 
-    assertConflict(
-        () -> replay(text + "5\n" + rows(10, 20)),
-        "a.csv:%d was counted as '%s'".formatted(rows + 1, row(rows - 1).strip()));
+    assertThat(replay(text + "5\n" + rows(10, 20))).isEqualTo(rows + 10);
+    assertThat(incomplete)
+        .extracting(ImportMatcher.Incomplete::line)
+        .containsExactly(new CountedLines.Extended(rows + 1, row(rows - 1).strip(), text.length()));
   }
 
   @Test
@@ -152,7 +154,7 @@ final class SourceCheckTest {
 
     assertConflict(() -> replay(HEADER + rows(20, 600)), "overlaps");
     assertConflict(() -> replay(HEADER + rows(0, 200) + rows(220, 600)), "has changed");
-    assertConflict(() -> replay(HEADER + rows(500, 600) + rows(0, 480)), "is in both");
+    assertConflict(() -> replay(HEADER + rows(500, 600) + rows(0, 480)), "overlaps");
     assertConflict(() -> replay(HEADER + rows(0, 400)), "is shorter");
     assertThat(replay(HEADER + rows(500, 600))).isEqualTo(100);
   }
@@ -188,8 +190,7 @@ final class SourceCheckTest {
 
     ranges.clear();
     replay(a);
-    assertConflict(() -> replay(b), "has changed");
-    assertThat(replay(b, a)).isEqualTo(31);
+    assertThat(replay(b)).isEqualTo(31);
     assertThat(replay(b, a)).isZero();
   }
 
@@ -299,7 +300,9 @@ final class SourceCheckTest {
     replay("k,n\na,1\nb,2\nc,3\n");
 
     dateAt(86_400);
-    assertConflict(() -> replay("k,n\na,1\nb,2\nc,3\n"), "with another --start, --end or --at");
+    assertThat(replay("k,n\na,1\nb,2\nc,3\n")).isEqualTo(3);
+    assertThat(replay("k,n\na,1\nb,2\nc,3\n")).isZero();
+    dateAt(2 * 86_400);
     assertThat(replay("k,n\na,1\nb,2\nc,4\n")).isEqualTo(3);
   }
 
@@ -323,13 +326,13 @@ final class SourceCheckTest {
     source = null;
     InputFile a = file("a.csv", HEADER + rows(0, 100));
 
-    assertConflict(() -> replay(a, file("b.csv", HEADER + rows(50, 150))), "a.csv: line");
+    assertConflict(() -> replay(a, file("b.csv", HEADER + rows(50, 150))), "a.csv: both cover");
     assertThat(replay(a, gzip(HEADER + rows(0, 100)))).isEqualTo(100);
     assertConflict(
         () ->
             replay(
-                file("b.csv", HEADER + rows(0, 110)),
-                file("c.csv", HEADER + rows(0, 100) + rows(200, 220))),
+                file("a.csv.1", HEADER + rows(0, 110)),
+                file("a.csv.2", HEADER + rows(0, 100) + rows(200, 220))),
         "has changed");
   }
 
@@ -338,13 +341,11 @@ final class SourceCheckTest {
     InputFile a = file("a.csv", HEADER + rows(0, 10));
     InputFile b = file("b.csv", HEADER + rows(10, 30));
     replay(a, b);
-    Set<Slot> first = Set.copyOf(ranges.keySet());
 
     again = true;
     assertThat(replay(a, b)).isEqualTo(30);
-    String partOfB = LogPart.name((HEADER + row(10)).getBytes(UTF_8), (HEADER + row(10)).length());
-    ranges.keySet().removeIf(slot -> !first.contains(slot) && slot.part.startsWith(partOfB));
-
+    String partOfB = ranges.keySet().stream().map(Slot::part).max(String::compareTo).orElseThrow();
+    ranges.keySet().removeIf(slot -> slot.part.equals(partOfB));
     again = false;
     assertThat(replay(a, b)).isEqualTo(20);
     assertThat(replay(a, b)).isZero();
@@ -378,28 +379,128 @@ final class SourceCheckTest {
   }
 
   @Test
-  void twoCommandsThatStartTogetherCountOnceOrFail() throws IOException {
-    columns = columns("k", null);
-    replay("k\na\nb\n");
-    Map<Slot, Long> first = Map.copyOf(ranges);
+  void serversThatShareAHealthCheckDoNotOverlap() throws IOException {
+    source = null;
+    replay(HEADER + rows(0, 20));
 
-    ranges.clear();
-    now = now.plusSeconds(20);
-    replay("k\na\nb\n");
-    assertThat(ranges).isEqualTo(first);
-
-    ranges.clear();
-    now = now.plusSeconds(20);
-    replay("k\na\nb\n");
-    ranges.putAll(first);
-    assertConflict(() -> requireNonNull(check).requireNoRace(this::history), "at the same time");
+    assertThat(replay(file("b.csv", HEADER + rows(0, 20).replaceAll("key-(?!7,)", "b-"))))
+        .isEqualTo(20);
   }
 
   @Test
-  void recurringLinesAreNotAnOverlap() throws IOException {
-    replay(HEADER + rows(0, 20).repeat(3));
+  void theRowsThatAFileGainedAreRemembered() throws IOException {
+    source = null;
+    replay(HEADER + rows(0, 100));
+    assertThat(replay(HEADER + rows(0, 6_000))).isEqualTo(5_900);
 
-    assertThat(replay(HEADER + rows(5, 20) + rows(0, 20).repeat(2))).isEqualTo(55);
+    assertConflict(() -> replay(file("b.csv", HEADER + rows(1_000, 4_000))), "b.csv overlaps");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {31, 3_000})
+  void oneDayOfAnEarlierFileIsAConflict(int days) throws IOException {
+    source = null;
+    replay(days(0, days, false));
+
+    assertConflict(() -> replay(file("b.csv", days(9, 10, false))), "b.csv overlaps");
+  }
+
+  @Test
+  void filesThatWereSplitWithinADayAllCount() throws IOException {
+    source = null;
+    replay(days(0, 400, false));
+
+    assertThat(replay(file("b.csv", days(399, 800, false).replace("lamp", "mug")))).isEqualTo(401);
+  }
+
+  @ParameterizedTest
+  @CsvSource({",", ",t", "s,"})
+  void aFileThatBeginsLikeAnotherOneIsNotTakenForIt(@Nullable String name, @Nullable String time)
+      throws IOException {
+    source = name;
+    columns = columns("k", time);
+    InputFile monday = file("monday.csv", HEADER + rows(0, 2));
+    InputFile tuesday = file("tuesday.csv", HEADER + rows(0, 3));
+    assertConflict(() -> replay(monday, tuesday), "tuesday.csv begins with all lines of");
+    replay(monday);
+
+    assertConflict(() -> replay(tuesday), "monday.csv. Nothing was counted");
+    resumes = true;
+    assertThat(replay(tuesday)).isEqualTo(1);
+    resumes = false;
+    assertThat(replay(tuesday)).isZero();
+    source = "another";
+    assertThat(replay(file("wednesday.csv", HEADER + rows(0, 3)))).isEqualTo(3);
+  }
+
+  @Test
+  void aRenamedOrRotatedFileResumes() throws IOException {
+    source = null;
+    replay(HEADER + rows(0, 10));
+    assertThat(replay(file("a.csv.1", HEADER + rows(0, 12)))).isEqualTo(2);
+    Path moved = Files.move(directory.resolve("a.csv.1"), directory.resolve("done.csv"));
+
+    assertThat(replay(settled(moved))).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a.csv", "tuesday.csv"})
+  void dailyFilesThatShareOnlyTheirFirstRowCount(String name) throws IOException {
+    source = null;
+    columns = columns("k", null);
+    replay("k\nlamp\nmug\ndesk\n");
+
+    assertThat(replay(file(name, "k\nlamp\nrug\nbed\n"))).isEqualTo(3);
+    assertThat(replay(file(name, "k\nlamp\nrug\nbed\n"))).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s=paid,s=shipped,true",
+    "s=paid,s!=paid,true",
+    "n<2,n>=2,true",
+    "n<=2,n>=2,false",
+    "s=paid,n>0,false"
+  })
+  void conditionsThatExcludeEachOtherBothCount(String first, String second, boolean counts)
+      throws IOException {
+    String text = "k,t,s,n\na,2026-03-01,paid,1\na,2026-03-01,shipped,2\n";
+    where(first);
+    replay(text);
+    where(second);
+
+    if (counts) {
+      assertThat(replay(text)).isEqualTo(1);
+    } else {
+      assertConflict(() -> replay(text), "with other options");
+    }
+  }
+
+  @Test
+  void aJobOutlivesTheFilesThatANamespaceRemembers() throws IOException {
+    source = null;
+    InputFile first = file("first.csv", HEADER + rows(0, 10));
+    replay(first);
+    ImportSegment filler =
+        ImportSegment.newBuilder().setLast(LastLine.getDefaultInstance()).build();
+    String name = Segment.of(ImportHistory.MAX_SEGMENTS, filler).name();
+    ranges.put(new Slot(ImportHistory.DEFAULT_SOURCE, name, "other", 0), 1L);
+    assertThat(replay(first)).isZero();
+
+    assertThat(replay(HEADER + rows(10, 20))).isEqualTo(10);
+    assertConflict(() -> replay(first), "no longer those up to 2026-03-01T00:00:09Z");
+    // The ranges drop the part, and later segments pass its time on.
+    ranges.keySet().removeIf(slot -> slot.part.compareTo(name) < 0);
+    assertThat(replay(HEADER + rows(10, 30))).isEqualTo(10);
+    assertConflict(() -> replay(first), "no longer those up to 2026-03-01T00:00:09Z");
+  }
+
+  private void where(String condition) {
+    columns =
+        MappingOptions.parse(
+            Map.of("key", List.of("k"), "time", List.of("t"), "where", List.of(condition)),
+            name -> name);
+    fingerprint = condition.hashCode();
   }
 
   @Test
@@ -468,7 +569,7 @@ final class SourceCheckTest {
     String rows = String.join("", keys(1, 15, 1000));
     replay("k\n" + rows);
 
-    assertConflict(() -> replay("k\nnew\n" + rows), "has the rows of");
+    assertConflict(() -> replay("k\nnew\n" + rows), "overlaps");
   }
 
   @Test
@@ -561,7 +662,7 @@ final class SourceCheckTest {
   }
 
   private InputFile gzip(String text) throws IOException {
-    Path path = directory.resolve("a.gz");
+    Path path = directory.resolve("a.csv.gz");
     try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(path))) {
       out.write(text.getBytes(UTF_8));
     }
@@ -610,18 +711,24 @@ final class SourceCheckTest {
             /* totalRows= */ null,
             NewMetrics.DEFAULT,
             fingerprint,
-            again);
+            again,
+            resumes);
     Replay replay = new Replay(plan, rejections, Progress.SILENT, now, notes::add);
     replay.check(List.of(files));
-    check = new SourceCheck(history(), replay, namespace, /* follows= */ false, notes::add);
-    LogPositions positions = check.check();
+    SourceCheck check =
+        new SourceCheck(history(), replay, namespace, /* follows= */ false, notes::add);
+    LogPositions positions = check.positions();
     long before = counted;
     NamespaceMetrics metrics =
         new NamespaceMetrics(
-            NamespaceDefinition.getDefaultInstance(),
+            namespace.toBuilder()
+                .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
+                .build(),
             List.of(),
             name -> MetricDefinition.getDefaultInstance());
     replay.files().settle(metrics, positions, /* detectsMarks= */ true);
+    check.check(metrics);
+    incomplete = check.incomplete();
     assertThat(replay.run(metrics, positions, new Sink()).failure()).isNull();
     assertThat(rejections.count()).isZero();
     return counted - before;
@@ -630,21 +737,20 @@ final class SourceCheckTest {
   private ImportHistory history() {
     return new ImportHistory(
         source,
-        request ->
-            ranges.entrySet().stream()
-                .map(each -> {
-                  Slot slot = each.getKey();
-                  return SourcePosition.newBuilder()
-                      .setOtherSource(slot.source.equals(request.getSource()) ? "" : slot.source)
-                      .setPart(slot.part)
-                      .setPosition(each.getValue())
-                      .addByMetric(
-                          MetricPosition.newBuilder()
-                              .setMetric(slot.metric)
-                              .setPosition(each.getValue()))
-                      .build();
-                })
-                .toList());
+        ranges.entrySet().stream()
+            .map(each -> {
+              Slot slot = each.getKey();
+              return SourcePosition.newBuilder()
+                  .setOtherSource(slot.source)
+                  .setPart(slot.part)
+                  .setPosition(each.getValue())
+                  .addByMetric(
+                      MetricPosition.newBuilder()
+                          .setMetric(slot.metric)
+                          .setPosition(each.getValue()))
+                  .build();
+            })
+            .toList());
   }
 
   private final class Sink implements IncrementSink {

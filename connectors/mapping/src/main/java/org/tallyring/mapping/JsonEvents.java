@@ -5,7 +5,9 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.google.common.collect.Maps;
 import java.io.IOException;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Extracts the rows of JSON objects, one object at a time. Not thread-safe. */
@@ -46,6 +48,11 @@ public interface JsonEvents {
     }
     JsonObjectReader reader = new JsonObjectReader(columns);
     return columns.changes() ? new ChangeEvents(columns, reader, firstSnapshot) : reader;
+  }
+
+  /** Selects the entries of {@link RowHandler#state} that have the first snapshot of a table. */
+  static Map<String, String> firstSnapshots(Map<String, String> state) {
+    return Maps.filterKeys(state, key -> !key.startsWith(KeyOnlyDetector.HAS_WHOLE_ROWS));
   }
 
   /**

@@ -21,6 +21,9 @@ import java.util.stream.Stream;
  */
 final class KeyOnlyDetector {
 
+  /** Starts the entry of a table in the state of a reader. */
+  static final String HAS_WHOLE_ROWS = "w";
+
   /** As JSON: numbers, strings, UUIDs, times, dates, Base64 decimals, booleans and containers. */
   private static final Pattern ZERO =
       Pattern.compile(
@@ -49,7 +52,7 @@ final class KeyOnlyDetector {
     if (!List.of("", "postgresql").contains(event.source("connector"))) {
       return false;
     }
-    String hasWholeRows = "w" + event.table();
+    String hasWholeRows = HAS_WHOLE_ROWS + event.table();
     if (event.is("d")) {
       return !state.containsKey(hasWholeRows)
           && looksKeyOnly(event, event.before())

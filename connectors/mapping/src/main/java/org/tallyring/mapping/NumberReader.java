@@ -1,6 +1,7 @@
 package org.tallyring.mapping;
 
 import java.math.BigDecimal;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -33,7 +34,8 @@ public final class NumberReader {
   private final List<ColumnRef> numbers;
   private final Map<Integer, DecimalMark> detected;
   private final @Nullable Consumer<String> notes;
-  private String currency = "";
+  private final Map<Integer, String> currencies = new HashMap<>();
+  private @Nullable Consumer<String> onMixedCurrencies;
   private boolean sawComma;
   private boolean notedPoint;
   private boolean notedDuration;
@@ -172,7 +174,7 @@ public final class NumberReader {
               ? "empty" + expected + defaultAdvice(column) + ")"
               : cell + expected + advice(column, cell) + ")");
     }
-    noteCurrency(number.currency());
+    checkCurrency(index, number.currency());
     if (notes != null && !notedDuration && number.isFormatted() && cell.indexOf(':') >= 0) {
       notedDuration = true;
       notes.accept(
@@ -210,12 +212,19 @@ public final class NumberReader {
     return number.value();
   }
 
-  private void noteCurrency(String found) {
-    if (currency.isEmpty()) {
-      currency = found;
-    } else if (notes != null && !found.isEmpty() && !found.equals(currency)) {
-      notes.accept(
-          "has amounts in " + currency + " and in " + found + ", which count without conversion");
+  /** Sets the action for a column with amounts in two currencies. By default they just count. */
+  public void onMixedCurrencies(Consumer<String> action) {
+    onMixedCurrencies = action;
+  }
+
+  private void checkCurrency(int index, String found) {
+    if (onMixedCurrencies != null && !found.isEmpty()) {
+      String first = currencies.computeIfAbsent(index, absent -> found);
+      if (!first.equals(found)) {
+        onMixedCurrencies.accept(
+            "column %s has amounts in %s and in %s"
+                .formatted(numbers.get(index).text(), first, found));
+      }
     }
   }
 

@@ -112,6 +112,28 @@ public record RowCondition(
     return operator.compareTo(Operator.LESS) >= 0;
   }
 
+  /** Whether no cell can meet both conditions, as far as their operands show. */
+  public boolean excludes(RowCondition other) {
+    return column.text().equals(other.column.text())
+        && (excludesInThisOrder(other) || other.excludesInThisOrder(this));
+  }
+
+  private boolean excludesInThisOrder(RowCondition other) {
+    return switch (operator) {
+      case EQUALS -> values.stream().allMatch(value -> other.test(value) == Outcome.NOT_MET);
+      case PREFIX -> other.operator == Operator.NOT_PREFIX && other.values.containsAll(values);
+      case LESS, AT_MOST -> {
+        if (other.operator.compareTo(Operator.GREATER) < 0) {
+          yield false;
+        }
+        int sign = new BigDecimal(values.get(0)).compareTo(new BigDecimal(other.values.get(0)));
+        yield sign < 0
+            || (sign == 0 && (operator == Operator.LESS || other.operator == Operator.GREATER));
+      }
+      case NOT_EQUALS, NOT_PREFIX, GREATER, AT_LEAST -> false;
+    };
+  }
+
   /** Tests a cell. A missing value is passed as the empty string. */
   public Outcome test(String cell) {
     String value = NORMALIZER.of(column.orDefault(cell));

@@ -2,14 +2,19 @@ package org.tallyring.shardserver.read;
 
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -46,9 +51,38 @@ public final class SourcePositionsReader {
     if (violation != null) {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, "source", violation);
     }
+    if (request.getLockHolder() != 0) {
+      return lock(request);
+    }
     return namespaces
         .find(request.getNamespace(), List.of())
         .thenCompose(namespace -> positions(request, namespace));
+  }
+
+  /**
+   * Updates a lock, also of a namespace that its import will create. If the first range does not
+   * respond, as one of 0.10.0 may not, the lock is granted, and its renewal detects a conflict.
+   */
+  private CompletableFuture<GetSourcePositionsResponse> lock(GetSourcePositionsRequest request) {
+    ShardFanOut.Read<GetSourcePositionsRequest, GetSourcePositionsResponse> read =
+        new ShardFanOut.Read<>(
+            ids ->
+                fanOut.localParts(
+                    ids,
+                    (rangeId, engine) ->
+                        GetSourcePositionsResponse.newBuilder()
+                            .addRangeIds(rangeId)
+                            .setIsLocked(
+                                !engine.reads().importLocks().update(request, System.nanoTime()))
+                            .build()),
+            CounterServiceGrpc.getGetSourcePositionsMethod(),
+            ranges -> request.toBuilder().setLocalOnly(true).build(),
+            (part, served) -> part.getRangeIdsList());
+    return (request.getLocalOnly() ? read.here(List.of(0)) : fanOut.read(List.of(0), read))
+        .thenApply(found ->
+            found.responses().stream()
+                .findFirst()
+                .orElse(GetSourcePositionsResponse.getDefaultInstance()));
   }
 
   private CompletableFuture<GetSourcePositionsResponse> positions(
@@ -86,14 +120,34 @@ public final class SourcePositionsReader {
           List<SourcePosition> positions =
               found.responses().stream().flatMap(part -> part.getPositionsList().stream()).toList();
           boolean abridges = request.getAbridged() && positions.size() > MAX_UNABRIDGED;
-          return response.addAllPositions(abridges ? furthest(positions) : positions).build();
+          return response.addAllPositions(abridges ? abridge(positions) : positions).build();
         });
+  }
+
+  /** Omits all ranges but the furthest, the first of which reports for its whole part. */
+  static List<SourcePosition> abridge(List<SourcePosition> positions) {
+    Function<SourcePosition, List<String>> part =
+        each -> List.of(each.getOtherSource(), each.getPart());
+    Map<List<String>, List<SourcePosition>> unreported =
+        positions.stream().collect(Collectors.groupingBy(part, HashMap::new, Collectors.toList()));
+    List<SourcePosition> abridged = new ArrayList<>();
+    for (SourcePosition range : furthest(positions)) {
+      List<SourcePosition> all =
+          Objects.requireNonNullElse(unreported.remove(part.apply(range)), List.of());
+      SourcePosition.Builder sum =
+          range.toBuilder()
+              .setCountedRows(all.stream().mapToLong(SourcePosition::getCountedRows).sum())
+              .setIsBeingUndone(all.stream().anyMatch(SourcePosition::getIsBeingUndone));
+      boolean isKnown = all.stream().allMatch(SourcePosition::hasCountedRows);
+      abridged.add((isKnown ? sum : sum.clearCountedRows()).build());
+    }
+    return abridged;
   }
 
   /**
    * The positions of the ranges that are furthest in a part, for some metric or after a restore.
    */
-  static Set<SourcePosition> furthest(List<SourcePosition> positions) {
+  private static Set<SourcePosition> furthest(List<SourcePosition> positions) {
     record Key(String source, String part, @Nullable String metric) {}
     record Furthest(SourcePosition range, long position) {}
     Map<Key, Furthest> found = new LinkedHashMap<>();

@@ -82,8 +82,7 @@ final class UndoIT {
 
     Tally.Outcome rejected = tally.replay(second, "restated", options.split(" "));
     assertThat(rejected.exitCode()).isEqualTo(1);
-    assertThat(rejected.stderr())
-        .contains("second.csv starts like a file", "has changed", "--undo");
+    assertThat(rejected.stderr()).contains("second.csv overlaps", "first.csv", "--undo");
 
     tally.replay(first, "restated", (options + " --undo").split(" "));
     tally.replay(second, "restated", options.split(" "));

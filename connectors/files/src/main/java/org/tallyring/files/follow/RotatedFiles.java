@@ -32,7 +32,16 @@ public final class RotatedFiles {
   private static final Pattern ROTATED_NAME =
       Pattern.compile(".*[.-]\\d+(\\.(gz|bz2|xz|zst|zip))?");
 
+  private static final Pattern SUFFIXES =
+      Pattern.compile(
+          "(?<=\\.[a-zA-Z]{1,9})([.-]\\d+)+(\\.(gz|bz2|xz|zst|zip))?$|\\.(gz|bz2|xz|zst|zip)$");
+
   private RotatedFiles() {}
+
+  /** Removes what rotation and compression append to a name such as {@code orders.csv}. */
+  public static String withoutSuffixes(String name) {
+    return SUFFIXES.matcher(name).replaceFirst("");
+  }
 
   /** Whether a name ends in a number or a date, as logrotate's names do. */
   public static boolean hasRotatedName(String name) {

@@ -18,6 +18,7 @@ import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.shardserver.engine.apply.QuotaReader;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.deduplication.ImportLocks;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.AlertedNamespaces;
 import org.tallyring.shardserver.engine.event.EventPage;
@@ -54,10 +55,16 @@ public final class EngineReads {
 
   private final EngineState state;
   private final RankingPublisher publisher;
+  private final ImportLocks importLocks = new ImportLocks();
 
   EngineReads(EngineState state) {
     this.state = state;
     this.publisher = new RankingPublisher(state);
+  }
+
+  /** The locks of imports, which the first range holds for all. */
+  public ImportLocks importLocks() {
+    return importLocks;
   }
 
   /** The keys that an entry would delete now. */

@@ -58,7 +58,9 @@ public enum Feature {
   /** A quota whose dates have not begun can be retried when they do. */
   EARLY_QUOTA_DATES(10),
   /** A label's first values are exempt from its daily limit, which affects no other label. */
-  SEPARATE_LABEL_LIMITS(11);
+  SEPARATE_LABEL_LIMITS(11),
+  /** A range retains the source parts of only the latest imported files. */
+  EXPIRING_IMPORTS(11);
 
   private final int format;
 

@@ -61,6 +61,9 @@ final class Deduplicator {
     this.columns = columns;
     this.keys = namespace.keys();
     this.ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
+    if (PositionColumn.isIn(columns) && namespace.history().has(Feature.EXPIRING_IMPORTS)) {
+      namespace.sources().expireImports();
+    }
     this.positions =
         PositionColumn.isIn(columns)
             ? new PositionColumn(columns, namespace.sources(), withHistory)

@@ -73,6 +73,14 @@ public final class CountedPart {
     return !position.isAfter(undone);
   }
 
+  boolean isBeingUndone() {
+    return !undone.equals(RowPosition.NOTHING);
+  }
+
+  long rows() {
+    return rows;
+  }
+
   void describe(CountedRows.Builder description) {
     description.setRows(rows).setFingerprint(fingerprint);
   }

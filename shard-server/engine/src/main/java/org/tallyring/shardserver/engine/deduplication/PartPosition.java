@@ -65,6 +65,11 @@ public final class PartPosition {
             .isUndoneUpTo(new RowPosition(stored.getPosition(), stored.getOrdinal()));
   }
 
+  /** Null if the counted rows are unknown. */
+  @Nullable CountedPart counted() {
+    return counted;
+  }
+
   void forbidUndo() {
     counted = null;
   }

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.deduplication;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
+import org.tallyring.proto.recording.ImportParts;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.MetricPosition;
@@ -33,7 +35,7 @@ public final class SourcePositions {
   /** The metric name of a position that metrics share. */
   public static final String SHARED = "";
 
-  /** The maximum number of source parts per namespace and range. */
+  /** The maximum number of source parts per namespace and range, besides those that expire. */
   public static final int MAX_PARTS = 10_000;
 
   private static final int PART_BYTES = 250;
@@ -51,6 +53,24 @@ public final class SourcePositions {
   public int sizeWith(List<Part> others) {
     return parts.size()
         + (int) others.stream().distinct().filter(part -> !parts.containsKey(part)).count();
+  }
+
+  /** The parts of imported files, which expire. */
+  public List<Part> imports() {
+    return parts.keySet().stream()
+        .filter(each -> each.part.startsWith(ImportParts.PREFIX))
+        .toList();
+  }
+
+  /** Drops the oldest parts of imported files, if there are too many. */
+  public void expireImports() {
+    List<Part> imports = parts.size() > ImportParts.MAX ? imports() : List.of();
+    if (imports.size() > ImportParts.MAX) {
+      imports.stream()
+          .sorted(Comparator.comparing(Part::part).thenComparing(Part::source))
+          .limit(imports.size() - ImportParts.RETAINED)
+          .forEach(parts::remove);
+    }
   }
 
   /** The position of a metric, or the {@link #SHARED} one. It is created if there is none. */
@@ -191,7 +211,13 @@ public final class SourcePositions {
             }
           }
         }
-        positions.add(position);
+        List<CountedPart> counted =
+            byMetric.values().stream().flatMap(each -> Stream.ofNullable(each.counted())).toList();
+        if (counted.size() == byMetric.size()) {
+          position.setCountedRows(counted.stream().mapToLong(CountedPart::rows).sum());
+        }
+        positions.add(
+            position.setIsBeingUndone(counted.stream().anyMatch(CountedPart::isBeingUndone)));
       }
     });
     return positions;

@@ -74,6 +74,7 @@ public final class DryRun {
       }
     }
     int parts = PositionColumn.isIn(columns) ? known.sizeWith(PositionColumn.parts(columns)) : 0;
+    parts -= parts > SourcePositions.MAX_PARTS ? known.imports().size() : 0;
     return parts <= SourcePositions.MAX_PARTS
         ? null
         : BatchViolation.of(
