@@ -73,6 +73,10 @@ final class FileImport {
         .reduce("", (earlier, later) -> later.isEmpty() ? earlier : later);
   }
 
+  boolean hasUntimedRows() {
+    return segments().stream().anyMatch(each -> each.stored().getDigest().getHasUntimedRows());
+  }
+
   boolean countsAny(Set<String> metrics) {
     return segments().stream()
         .anyMatch(

@@ -123,13 +123,12 @@ final class ImportHistory {
         .max();
   }
 
-  /** The time of the import stands in for rows without one. It is the start of a minute. */
+  /** The time of the import stands in for rows that have none, or were rejected as future ones. */
   private static long latestMillis(ImportSegment segment) {
-    long timed = TimeUnit.SECONDS.toMillis(segment.getDigest().getLastSecond());
-    // A row that is dated in the future must not make all later files fail.
+    long imported = segment.getBeganMillis() + TimeUnit.HOURS.toMillis(1);
     return segment.getDigest().getHasUntimedRows()
-        ? segment.getBeganMillis() + TimeUnit.MINUTES.toMillis(1)
-        : Math.min(timed, segment.getModifiedMillis() + TimeUnit.DAYS.toMillis(1));
+        ? imported
+        : Math.min(imported, TimeUnit.SECONDS.toMillis(segment.getDigest().getLastSecond()));
   }
 
   String source() {

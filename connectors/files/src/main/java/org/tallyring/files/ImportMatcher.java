@@ -220,10 +220,7 @@ final class ImportMatcher {
       return true;
     }
     boolean isOneWriter =
-        history.isNamed()
-            && other.source().equals(history.source())
-            && other.segments().stream()
-                .noneMatch(each -> each.stored().getDigest().getHasUntimedRows());
+        history.isNamed() && other.source().equals(history.source()) && !other.hasUntimedRows();
     Input original = given.get(other);
     return (original == null || original.index == input.index)
         && (isOneWriter

@@ -177,6 +177,14 @@ final class SourceCheck {
     }
     if (!isCopy && !follows) {
       gaps.forEach((from, survey) -> {
+        if (own != null && from > 0 && mayBeAnotherDay(own, survey)) {
+          throw conflict(
+              input,
+              own,
+              "%s has no times, and begins with all lines of %s"
+                  .formatted(input.file().name(), describe(input, own)),
+              "If it is that file and has grown, add --resume");
+        }
         requireNotExpired(input, survey, metrics);
         requireNewRows(
             input,
@@ -308,9 +316,12 @@ final class SourceCheck {
 
   /** Whether a file replaces one that has the same first row, with the same time. */
   private boolean isReissue(Input input, FileImport other) {
-    return (input.hasPathOf(other) || !input.file().isRegular())
-        && other.segments().stream()
-            .noneMatch(each -> each.stored().getDigest().getHasUntimedRows());
+    return (input.hasPathOf(other) || !input.file().isRegular()) && !other.hasUntimedRows();
+  }
+
+  /** Whether a file that seems to have grown may be a new one that has replaced the old. */
+  private boolean mayBeAnotherDay(FileImport own, FileSurvey added) {
+    return own.hasUntimedRows() && !added.hasIds() && !history.isNamed() && !plan.resumes();
   }
 
   private void requireNotExpired(Input input, FileSurvey survey, NamespaceMetrics metrics) {
@@ -374,11 +385,9 @@ final class SourceCheck {
                     .setChecksum(last.checksum()))
             .setDigest(survey.digest())
             .putAllFirstSnapshots(snapshots);
-    if (stored.getDigest().getHasUntimedRows() || plan.hasEventIds()) {
-      stored.setBeganMillis(
-          (plan.again() ? replay.now() : replay.now().truncatedTo(ChronoUnit.MINUTES))
-              .toEpochMilli());
-    }
+    // Two commands that start together choose the same name, unless both are to count.
+    Instant began = plan.again() ? replay.now() : replay.now().truncatedTo(ChronoUnit.MINUTES);
+    stored.setBeganMillis(began.toEpochMilli());
     for (RowCondition each : plan.columns().rows().where()) {
       stored.addConditions(
           StoredCondition.newBuilder()
@@ -452,7 +461,7 @@ final class SourceCheck {
 
   private String describe(Input input, FileImport other) {
     Input original = matcher.inputOf(other);
-    if (original != null) {
+    if (original != null && original.index() != input.index()) {
       return original.file().name();
     }
     return isElsewhere(input, other)
@@ -498,20 +507,16 @@ final class SourceCheck {
 
   private ConnectorException conflict(
       Input input, FileImport other, String what, String ifSameEvents) {
-    String option;
-    if (matcher.isSameFile(input, other) && !plan.resumes()) {
-      option = "add --again";
-    } else {
-      option = "import it separately, with a --source of its own";
-    }
-    boolean isUntimed =
-        other.segments().stream().anyMatch(each -> each.stored().getDigest().getHasUntimedRows());
+    String option =
+        matcher.isSameFile(input, other) && !plan.resumes()
+            ? "add --again"
+            : "import it separately, with a --source of its own";
     return ConnectorException.failed(
         "%s%s. Nothing was counted. %s. If its rows are other events, %s"
             .formatted(
                 history.isNamed() ? "source " + history.source() + ": " : "",
                 what,
                 ifSameEvents,
-                isUntimed ? "date them with --at, or " + option : option));
+                other.hasUntimedRows() ? "date them with --at, or " + option : option));
   }
 }

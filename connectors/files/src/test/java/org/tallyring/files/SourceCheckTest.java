@@ -495,6 +495,38 @@ final class SourceCheckTest {
     assertConflict(() -> replay(first), "no longer those up to 2026-03-01T00:00:09Z");
   }
 
+  @Test
+  void aFileWithoutTimesGrowsOnlyIfTheUserSaysSo() throws IOException {
+    source = null;
+    columns = columns("k", null);
+    replay("k\nlamp\nmug\n");
+
+    assertConflict(() -> replay("k\nlamp\nmug\ndesk\n"), "has grown, add --resume");
+    resumes = true;
+    assertThat(replay("k\nlamp\nmug\ndesk\n")).isEqualTo(1);
+  }
+
+  /** Release 0.10.0 has stored this part and these positions for three rows. */
+  @Test
+  void aFileFromTheLastReleaseResumesAndGuardsItsTimes() throws IOException {
+    String part =
+        "35-7d6a568abb1ec1164610443b99915636~1cwnp65~~~~0~0~~2l~v0knSQLgk6DiAxak6W7eDAAAAABpo4GA3UYQpGmjgYGIyi2SaaOBglk46RI+";
+    source = null;
+    fingerprint = Long.parseLong("1cwnp65", Character.MAX_RADIX);
+    for (int row = 0; row < 3; row++) {
+      long position = row == 0 ? 38_280_364 : 68_866_020;
+      ranges.put(
+          new Slot(ImportHistory.DEFAULT_SOURCE, part, "clicks", range("key-" + row)), position);
+    }
+
+    assertThat(replay(HEADER + rows(0, 3))).as("the row that was not sent").isEqualTo(1);
+    assertThat(replay(file("renamed.csv", HEADER + rows(0, 5)))).isEqualTo(2);
+    assertThat(ranges.keySet()).extracting(Slot::part).containsOnly(part);
+    assertConflict(() -> replay(HEADER + rows(2, 9)), "cannot be compared");
+    assertConflict(() -> replay(HEADER + row(0) + rows(20, 30)), "has changed");
+    assertThat(replay(HEADER + rows(5, 9))).isEqualTo(4);
+  }
+
   private void where(String condition) {
     columns =
         MappingOptions.parse(

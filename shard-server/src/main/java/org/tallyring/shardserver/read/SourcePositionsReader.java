@@ -125,7 +125,7 @@ public final class SourcePositionsReader {
   }
 
   /** Omits all ranges but the furthest, the first of which reports for its whole part. */
-  static List<SourcePosition> abridge(List<SourcePosition> positions) {
+  private static List<SourcePosition> abridge(List<SourcePosition> positions) {
     Function<SourcePosition, List<String>> part =
         each -> List.of(each.getOtherSource(), each.getPart());
     Map<List<String>, List<SourcePosition>> unreported =

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.deduplication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -15,9 +16,11 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.proto.recording.ImportParts;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
@@ -101,6 +104,49 @@ class SourcePositionsTest {
         .containsExactly(0);
     assertThat(apply(Batches.batch().row("a", 1).eventId("y"))).isEmpty();
     assertThat(count("a")).isEqualTo(2);
+  }
+
+  @Test
+  void theOldestImportsExpireAndMakeRoomForOthers() {
+    apply(Batches.batch().row("a", 1).readFrom("log", "0", 5));
+    int imports = 12_000;
+    for (int first = 0; first < imports; first += 100) {
+      Batches batch = Batches.batch();
+      for (int i = first; i < first + 100; i++) {
+        batch.row("a", 1).readFrom("files", ImportParts.PREFIX + (100_000 + i), 0);
+      }
+      engine.apply(inFormat3(batch.entry()));
+    }
+
+    List<String> parts =
+        engine
+            .reads()
+            .sourcePositions(
+                Batches.UID, GetSourcePositionsRequest.newBuilder().setAllSources(true).build())
+            .stream()
+            .map(SourcePosition::getPart)
+            .toList();
+    assertThat(parts)
+        .hasSizeLessThan(SourcePositions.MAX_PARTS)
+        .contains("0", ImportParts.PREFIX + (100_000 + imports - ImportParts.RETAINED));
+    assertThat(count("a")).isEqualTo(1 + imports);
+  }
+
+  @Test
+  void theLockOfImportsHasOneHolderUntilItIsReleasedOrExpires() {
+    ImportLocks locks = new ImportLocks();
+    var first = GetSourcePositionsRequest.newBuilder().setNamespace("a").setLockHolder(1).build();
+    var second = first.toBuilder().setLockHolder(2).build();
+    long step = Duration.ofSeconds(9).toNanos();
+
+    assertThat(locks.update(first, 0)).isTrue();
+    assertThat(locks.update(second.toBuilder().setNamespace("b").build(), 0)).isTrue();
+    assertThat(locks.update(first, step)).isTrue();
+    assertThat(locks.update(second, 2 * step)).isFalse();
+    assertThat(locks.update(second, 3 * step)).isTrue();
+    assertThat(locks.update(first.toBuilder().setUnlock(true).build(), 3 * step)).isFalse();
+    assertThat(locks.update(second.toBuilder().setUnlock(true).build(), 3 * step)).isTrue();
+    assertThat(locks.update(first, 3 * step)).isTrue();
   }
 
   private static JournalEntry inFormat3(JournalEntry entry) {
