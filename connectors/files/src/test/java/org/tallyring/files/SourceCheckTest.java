@@ -513,8 +513,8 @@ final class SourceCheckTest {
         "35-7d6a568abb1ec1164610443b99915636~1cwnp65~~~~0~0~~2l~v0knSQLgk6DiAxak6W7eDAAAAABpo4GA3UYQpGmjgYGIyi2SaaOBglk46RI+";
     source = null;
     fingerprint = Long.parseLong("1cwnp65", Character.MAX_RADIX);
-    for (int row = 0; row < 3; row++) {
-      long position = row == 0 ? 38_280_364 : 68_866_020;
+    for (int row = 1; row < 3; row++) {
+      long position = row == 1 ? 38_280_364 : 68_866_020;
       ranges.put(
           new Slot(ImportHistory.DEFAULT_SOURCE, part, "clicks", range("key-" + row)), position);
     }

@@ -253,8 +253,11 @@ final class RepeatedImportsIT {
     cluster.tally().succeed("namespace set --max-keys 1", shop.name());
     cluster.awaitLatestDefinition(shop.name());
     await()
-        .until(
-            () -> shop.post("events", "{'key':'%s'}".formatted(UUID.randomUUID())).status() == 429);
+        .until(() ->
+            shop.post("events", "{'metric':'clicks','key':'%s'}".formatted(UUID.randomUUID()))
+                .body()
+                .toString()
+                .contains("NAMESPACE_FULL"));
     Path file = write("a.csv", csv(0, 200));
 
     TallyProcess replay =

@@ -2,7 +2,6 @@ package org.tallyring.shardserver.engine.deduplication;
 
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 
 /**
@@ -11,7 +10,7 @@ import org.tallyring.proto.v1.GetSourcePositionsRequest;
  */
 public final class ImportLocks {
 
-  private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long LEASE_NANOS = 10_000_000_000L;
   private static final int MAX_LOCKS = 10_000;
 
   private record Lease(long holder, long renewedNanos) {}
