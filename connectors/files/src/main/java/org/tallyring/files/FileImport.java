@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.mapping.RowTimes;
 import org.tallyring.proto.internal.v1.ImportIdentity;
+import org.tallyring.proto.internal.v1.RowDigest;
 
 /**
  * The import of one file. Each command that finds new lines in the file adds a segment. Not
@@ -71,6 +72,21 @@ final class FileImport {
     return segments().stream()
         .map(each -> each.stored().getPath())
         .reduce("", (earlier, later) -> later.isEmpty() ? earlier : later);
+  }
+
+  /** Whether it has rows of the same time as some others, or both have rows without one. */
+  boolean meets(RowDigest other) {
+    for (Segment segment : segments()) {
+      RowDigest own = segment.stored().getDigest();
+      if ((own.getHasUntimedRows() && other.getHasUntimedRows())
+          || (own.hasFirstSecond()
+              && other.hasFirstSecond()
+              && own.getFirstSecond() <= other.getLastSecond()
+              && other.getFirstSecond() <= own.getLastSecond())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   boolean hasUntimedRows() {

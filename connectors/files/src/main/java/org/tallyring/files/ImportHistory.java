@@ -6,9 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,9 @@ final class ImportHistory {
   private final String source;
   private final List<FileImport> imports = new ArrayList<>();
   private final Map<String, List<FileImport>> byFile = new HashMap<>();
+
+  /** The numbers of first bytes that identify the files. */
+  private final NavigableSet<Integer> lengths = new TreeSet<>();
 
   /** The segments of all sources that have a number. */
   private final NavigableMap<Long, Segment> numbered = new TreeMap<>();
@@ -83,6 +88,7 @@ final class ImportHistory {
   /** Adds an import. Those of the current command are compared like the stored ones. */
   void add(FileImport added) {
     imports.add(added);
+    lengths.add(LogPart.lengthOf(added.identity().getFile()));
     byFile.computeIfAbsent(added.identity().getFile(), absent -> new ArrayList<>()).add(added);
   }
 
@@ -145,7 +151,8 @@ final class ImportHistory {
 
   /** The imports of the files that start with the same bytes. */
   List<FileImport> startingLike(byte[] head) {
-    return LogPart.findAll(byFile.keySet(), head).stream()
+    return lengths.headSet(head.length, true).stream()
+        .map(length -> LogPart.name(head, length))
         .flatMap(file -> byFile.getOrDefault(file, List.of()).stream())
         .toList();
   }

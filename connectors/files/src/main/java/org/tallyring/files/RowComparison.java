@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -69,7 +70,7 @@ final class RowComparison {
   private final Map<Long, Integer> ends = new HashMap<>();
 
   /**
-   * Prepares the comparison with those imports that have rows of the same time.
+   * Prepares the comparison with some imports.
    *
    * @param isWholeFile whether the new rows start with the first one of their file
    * @param reread passes the new rows to a consumer again. It is called only if it must be
@@ -88,18 +89,16 @@ final class RowComparison {
     Map<Long, Periods> wanted = new HashMap<>();
     Set<Long> runRows = new HashSet<>();
     for (FileImport each : imports) {
-      if (each.segments().stream().anyMatch(segment -> meets(segment.stored().getDigest()))) {
-        Other other = new Other(each);
-        others.put(each, other);
-        other.edges.keySet().forEach(second -> edges.put(second, 0));
-        for (RowDigest digest : other.digests) {
-          if (digest.getPeriodSeconds() > 0) {
-            wanted.computeIfAbsent(other.periods.seconds(), Periods::new).add(digest);
-          }
-          for (long end : digest.getEndsList()) {
-            ends.put(end, 0);
-            runRows.add(Math.min(digest.getRows(), RowRuns.MAX_ROWS));
-          }
+      Other other = new Other(each);
+      others.put(each, other);
+      other.edges.keySet().forEach(second -> edges.put(second, 0));
+      for (RowDigest digest : other.digests) {
+        if (digest.getPeriodSeconds() > 0) {
+          wanted.computeIfAbsent(other.periods.seconds(), Periods::new).add(digest);
+        }
+        for (long end : digest.getEndsList()) {
+          ends.put(end, 0);
+          runRows.add(Math.min(digest.getRows(), RowRuns.MAX_ROWS));
         }
       }
     }
@@ -108,14 +107,6 @@ final class RowComparison {
       RowRuns runs = new RowRuns();
       reread.accept(row -> add(row, wanted, runs, runRows));
     }
-  }
-
-  private boolean meets(RowDigest other) {
-    return (own.getHasUntimedRows() && other.getHasUntimedRows())
-        || (own.hasFirstSecond()
-            && other.hasFirstSecond()
-            && own.getFirstSecond() <= other.getLastSecond()
-            && other.getFirstSecond() <= own.getLastSecond());
   }
 
   private void add(InputRow row, Map<Long, Periods> wanted, RowRuns runs, Set<Long> runRows) {
@@ -134,11 +125,6 @@ final class RowComparison {
     runRows.forEach(rows -> ends.computeIfPresent(runs.last(rows), (end, found) -> found + 1));
   }
 
-  /** Whether both have rows of the same time, or without one. */
-  boolean meets(FileImport other) {
-    return others.containsKey(other);
-  }
-
   /**
    * Says why the new rows may be those of another import, as the predicate of a sentence.
    *
@@ -147,10 +133,7 @@ final class RowComparison {
    * @return null if they are new
    */
   @Nullable String repetition(FileImport of, boolean isSamePath, boolean mayAdjoin) {
-    Other other = others.get(of);
-    if (other == null) {
-      return null;
-    }
+    Other other = Objects.requireNonNull(others.get(of));
     if (isWholeFile && own.getSum() == other.digests.stream().mapToLong(RowDigest::getSum).sum()) {
       return "has the rows of %s";
     }

@@ -351,22 +351,22 @@ final class SourceCheck {
       Set<FileImport> unrelated,
       Consumer<Consumer<InputRow>> reread) {
     boolean isLog = input.form().format().isLog();
+    RowDigest digest = survey.digest();
     List<FileImport> rivals =
         history.all().stream()
+            .filter(other -> other.meets(digest))
             .filter(other -> !unrelated.contains(other) && isRival(input, survey, other))
             // Distinct events without a time have equal rows, also within one file.
-            .filter(other -> !other.equals(own) || !survey.digest().getHasUntimedRows())
+            .filter(other -> !other.equals(own) || !digest.getHasUntimedRows())
             .toList();
     RowComparison comparison = new RowComparison(survey, from == 0, isLog, rivals, reread);
     for (FileImport other : rivals) {
-      if (comparison.meets(other)) {
-        // A log can have equal lines on both sides of a rotation, within one second.
-        boolean mayAdjoin = other.equals(own) || (isLog && matcher.inputOf(other) != null);
-        String repetition = comparison.repetition(other, input.hasPathOf(other), mayAdjoin);
-        if (repetition != null) {
-          String origin = other.equals(own) ? "its own earlier lines" : describe(input, other);
-          throw conflict(input, other, input.file().name() + " " + repetition.formatted(origin));
-        }
+      // A log can have equal lines on both sides of a rotation, within one second.
+      boolean mayAdjoin = other.equals(own) || (isLog && matcher.inputOf(other) != null);
+      String repetition = comparison.repetition(other, input.hasPathOf(other), mayAdjoin);
+      if (repetition != null) {
+        String origin = other.equals(own) ? "its own earlier lines" : describe(input, other);
+        throw conflict(input, other, input.file().name() + " " + repetition.formatted(origin));
       }
     }
   }

@@ -31,11 +31,6 @@ public final class LogPart {
         .toList();
   }
 
-  /** Whether the start of a file has the prefix that a part is named for. */
-  public static boolean startsWith(byte[] head, String part) {
-    return !findAll(Set.of(part), head).isEmpty();
-  }
-
   /** The part name for the first {@code length} bytes. */
   public static String name(byte[] head, int length) {
     byte[] hash = Hashing.sha256().hashBytes(head, 0, length).asBytes();
@@ -53,7 +48,7 @@ public final class LogPart {
   }
 
   /** The prefix length in a part name; {@link Integer#MAX_VALUE} if it has none. */
-  private static int lengthOf(String part) {
+  public static int lengthOf(String part) {
     int dash = part.indexOf('-');
     try {
       return dash < 0 ? Integer.MAX_VALUE : Integer.parseInt(part, 0, dash, 10);
