@@ -62,7 +62,9 @@ public enum Feature {
   /** Request ids move to history files. */
   STORED_REQUESTS(11),
   /** Attributes of keys. */
-  ATTRIBUTES(11);
+  ATTRIBUTES(11),
+  /** A range retains the source parts of only the latest imported files. */
+  EXPIRING_IMPORTS(11);
 
   private final int format;
 
