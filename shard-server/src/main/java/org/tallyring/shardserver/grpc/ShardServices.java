@@ -194,7 +194,15 @@ public final class ShardServices implements LocalShard, AutoCloseable {
             admission::rangesAreBehind);
     var writes = new WriteQueue(rows::record, calls.limit(), executor, timeouts);
     var positions = new SourcePositionsReader(routing.fanOut, namespaces);
-    var counter = new CounterEndpoint(writes, router, counts, series, positions, new AttributeWrites(table, namespaces, owners, snapshotCalls), executor);
+    var counter =
+        new CounterEndpoint(
+            writes,
+            router,
+            counts,
+            series,
+            positions,
+            new AttributeWrites(table, namespaces, owners, snapshotCalls),
+            executor);
     DirectMethods reads =
         DirectMethods.NONE
             .with(CounterServiceGrpc.getGetCountsMethod(), DirectCalls.lookup(counter::counts))
