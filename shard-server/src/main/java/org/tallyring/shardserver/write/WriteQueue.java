@@ -67,11 +67,7 @@ public final class WriteQueue {
     serial = MoreExecutors.newSequentialExecutor(executor);
   }
 
-  /**
-   * Records a request.
-   *
-   * @throws RejectedExecutionException if the shard has stopped
-   */
+  /** Records a request. After the shard has stopped, it fails as its executor does. */
   public CompletableFuture<RecordResponse> record(RecordRequest request, Sender sender) {
     if (request.getIncrementsCount() > MAX_SMALL_INCREMENTS) {
       return CompletableFuture.supplyAsync(() -> recorder.apply(request, sender), executor)
@@ -82,19 +78,27 @@ public final class WriteQueue {
       if (waiting.size() >= maxWaiting) {
         throw Errors.fromProto(BatchResponses.overloaded().getError());
       }
-      if (current == null) {
-        startGroup();
-      }
       waiting.add(write);
     }
+    startGroupIfIdle();
     return write.response;
   }
 
-  @GuardedBy("this")
-  private void startGroup() {
-    Group next = new Group();
-    serial.execute(next::start);
-    current = next;
+  private void startGroupIfIdle() {
+    Group next;
+    synchronized (this) {
+      if (current != null || waiting.isEmpty()) {
+        return;
+      }
+      next = new Group();
+      current = next;
+    }
+    try {
+      serial.execute(next::start);
+    } catch (RejectedExecutionException stopped) {
+      takeWaiting().forEach(write -> write.response.completeExceptionally(stopped));
+      onEnd(next);
+    }
   }
 
   private synchronized List<Write> takeWaiting() {
@@ -103,17 +107,13 @@ public final class WriteQueue {
     return taken;
   }
 
-  private synchronized void onEnd(Group group) {
-    if (current == group) {
-      current = null;
-      try {
-        if (!waiting.isEmpty()) {
-          startGroup();
-        }
-      } catch (RejectedExecutionException stopped) {
-        takeWaiting().forEach(write -> write.response.completeExceptionally(stopped));
+  private void onEnd(Group group) {
+    synchronized (this) {
+      if (current == group) {
+        current = null;
       }
     }
+    startGroupIfIdle();
   }
 
   private final class Group {
