@@ -17,6 +17,7 @@ import org.tallyring.systemtests.chaos.PartialRequests;
 import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.RestBatches;
 import org.tallyring.systemtests.chaos.SentJournal;
+import org.tallyring.systemtests.chaos.SingleCalls;
 import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.process.Processes;
@@ -62,6 +63,7 @@ final class ChaosIT {
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
+        SingleCalls single = new SingleCalls(cluster.aggregators(), seed);
         RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
         RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
@@ -78,6 +80,7 @@ final class ChaosIT {
       run.injectEach(BRIEF_FAULTS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
       partial.finish();
+      single.finish();
       recovered.finish();
       batches.finish();
       deciding.finish();

@@ -27,6 +27,7 @@ import org.tallyring.systemtests.chaos.RecoveredRows;
 import org.tallyring.systemtests.chaos.ReplayedTraffic;
 import org.tallyring.systemtests.chaos.RestBatches;
 import org.tallyring.systemtests.chaos.SentJournal;
+import org.tallyring.systemtests.chaos.SingleCalls;
 import org.tallyring.systemtests.chaos.SmallDisk;
 import org.tallyring.systemtests.chaos.Traffic;
 import org.tallyring.systemtests.chaos.Workload;
@@ -86,6 +87,7 @@ final class LongChaosIT {
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
         PartialRequests partial = new PartialRequests(cluster.api(), seed);
+        SingleCalls single = new SingleCalls(cluster.aggregators(), seed);
         RecoveredRows recovered = new RecoveredRows(cluster.api(), seed);
         RestBatches batches = new RestBatches(cluster.aggregators(), seed);
         DecidingWrites deciding = new DecidingWrites(cluster, seed);
@@ -117,6 +119,7 @@ final class LongChaosIT {
       assertAll(
           () -> assertThat(differences).as("differences (seed %d)", seed).isEmpty(),
           partial::finish,
+          single::finish,
           recovered::finish,
           batches::finish,
           deciding::finish,

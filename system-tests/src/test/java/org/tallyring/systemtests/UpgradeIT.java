@@ -22,6 +22,7 @@ import org.tallyring.systemtests.chaos.Oracle;
 import org.tallyring.systemtests.chaos.ReadsAfterWrites;
 import org.tallyring.systemtests.chaos.Replays;
 import org.tallyring.systemtests.chaos.SentJournal;
+import org.tallyring.systemtests.chaos.SingleCalls;
 import org.tallyring.systemtests.chaos.Verdict;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.Figures;
@@ -47,7 +48,8 @@ final class UpgradeIT {
   @Test
   void everyIncrementCountsOnceThroughAnUpgradeARollbackAndTheFormatSwitch() throws IOException {
     Path jar = PreviousRelease.jar(processes);
-    try (ProcessCluster cluster = ProcessCluster.startEarlierNodes(processes, jar)) {
+    try (ProcessCluster cluster = ProcessCluster.startEarlierNodes(processes, jar);
+        SingleCalls single = new SingleCalls(cluster.aggregators(), Seed.get())) {
       Path sent = processes.directory().resolve("sent.tsv");
       int rate = Integer.getInteger("chaos.rate", Tier.isSoak() ? 1_000 : 200);
       EarlierClients clients =
@@ -101,6 +103,7 @@ final class UpgradeIT {
           .isEqualTo(200);
       cluster.replace(Tier.isSoak() ? cluster.names() : List.of("node-2"), null);
       assertCountedExactlyOnce(cluster, sent);
+      single.finish();
     }
   }
 

@@ -112,6 +112,46 @@ final class CollectorTest {
   }
 
   @Test
+  void theFirstQueryAfterUnreadPollsWaitsForACollection() {
+    collector.start();
+    loop.advance(RankingDemand.LIFETIME.plus(Collector.UNREAD_PERIOD.multipliedBy(2)));
+    assertThat(shards.collections("shard-1").getLast().getUnread()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
+    assertThat(collector.quietNanos()).isNegative();
+    shards.count(ALL, "key-19", 1000);
+
+    assertThat(collector.catchUp()).isCompleted();
+
+    assertThat(shards.collections("shard-1").getLast().getUnread()).isFalse();
+    assertThat(top(1)).containsExactly("key-19=1081");
+  }
+
+  @Test
+  void aQueryDuringAnUnreadPollWaitsForTheNextOne() {
+    List<CompletableFuture<CollectTopKResponse>> polls = new ArrayList<>();
+    collector.start();
+    loop.advance(RankingDemand.LIFETIME.plus(Collector.UNREAD_PERIOD));
+    addInProcessShard(
+        "shard-2",
+        request -> {
+          polls.add(new CompletableFuture<>());
+          return polls.getLast();
+        });
+    CollectTopKResponse response =
+        shards.collect("shard-2", CollectTopKRequest.getDefaultInstance());
+    while (polls.isEmpty()) {
+      loop.advance(Collector.PERIOD);
+    }
+
+    CompletableFuture<Void> query = collector.catchUp();
+    polls.get(0).complete(response);
+    assertThat(query).isNotDone();
+    polls.get(1).complete(response);
+
+    assertThat(query).isCompleted();
+  }
+
+  @Test
   void pollsAgainAfterAnErrorInAnyStepOfACall() {
     collector.start();
     for (int reading = 1; reading <= 20; reading++) {

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.collect;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -19,12 +20,16 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.aggregator.fake.FakeShards;
+import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
 import org.tallyring.client.channel.ShardChannels;
+import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
@@ -244,6 +249,40 @@ final class ShardCallsTest {
       assertThat(snapshot).succeedsWithin(TIMEOUT);
     } finally {
       paused.shutdownNow();
+    }
+  }
+
+  @Test
+  void prefersTheShardOfThisProcessWhileItHasASession() {
+    ManualEventLoop loop = new ManualEventLoop();
+    FakeShards shards =
+        new FakeShards(new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2");
+    AtomicBoolean hasSession = new AtomicBoolean(true);
+    GetTopologyResponse own = GetTopologyResponse.getDefaultInstance();
+    try (FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2")) {
+      ShardCalls calls = new ShardCalls(cluster, loop);
+      calls.addInProcessShard(
+          requireNonNull(cluster.topology().addresses().get("shard-2")),
+          new InProcessShard(
+              DirectMethods.NONE.with(
+                  TopologyServiceGrpc.getGetTopologyMethod(),
+                  (request, deadline, cancelled) -> CompletableFuture.completedFuture(own)),
+              hasSession::get,
+              loop,
+              () -> loop));
+      Supplier<GetTopologyResponse> call =
+          () ->
+              calls
+                  .toAny(
+                      TopologyServiceGrpc.getGetTopologyMethod(),
+                      GetTopologyRequest.getDefaultInstance(),
+                      TIMEOUT,
+                      Retry.SAFE)
+                  .join();
+
+      assertThat(List.of(call.get(), call.get())).containsOnly(own);
+      hasSession.set(false);
+      assertThat(List.of(call.get(), call.get())).containsOnlyOnce(own);
     }
   }
 

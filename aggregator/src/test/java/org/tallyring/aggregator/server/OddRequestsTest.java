@@ -82,7 +82,7 @@ final class OddRequestsTest {
         "/a%F4%90%80%80      | BAD_KEY       | key: ",
         "?key=               | BAD_KEY       | key: 0 bytes",
         "?window=all         | BAD_KEY       | key: none (expected: a key, as the last path segment or as the parameter key)",
-        "?key=a&key=b        | BAD_PARAMETER | key: given more than once",
+        "?key=a&window=all&window=day | BAD_PARAMETER | window: given more than once",
         "?key=a&window=%C0%AF | BAD_PARAMETER | window: no value (expected: a value in percent-encoded UTF-8)",
         "?key=a&kez=b        | BAD_PARAMETER | kez: unknown parameter",
       })

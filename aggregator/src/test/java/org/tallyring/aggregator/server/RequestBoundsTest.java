@@ -1,6 +1,10 @@
 package org.tallyring.aggregator.server;
 
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.function.Supplier;
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -87,13 +91,19 @@ final class RequestBoundsTest {
   }
 
   private void hold(String tenant, long bytes) {
-    hold(new RequestMemory(), tenant, bytes);
+    hold(RequestMemory::new, tenant, bytes);
   }
 
-  private void hold(RequestMemory memory, String tenant, long bytes) {
-    held.add(memory::release);
-    memory.assignTo(tenant);
-    memory.add(bytes);
+  /** Waits, because the server may not yet have noticed that the last test's sockets are closed. */
+  private void hold(Supplier<RequestMemory> kind, String tenant, long bytes) {
+    await()
+        .pollDelay(Duration.ZERO)
+        .ignoreException(StatusRuntimeException.class)
+        .untilAsserted(() -> {
+          RequestMemory memory = kind.get();
+          memory.set(tenant, bytes);
+          held.add(memory::release);
+        });
   }
 
   private Socket begin(String target, String type, String token, String framing)
@@ -266,7 +276,7 @@ final class RequestBoundsTest {
 
   @Test
   void requestsThatStrangersKeepOpenFillOnlyTheirOwnShare() throws Exception {
-    hold(RequestMemory.ofOpenRequest(), RequestMemory.ANONYMOUS, HEAP);
+    hold(RequestMemory::ofOpenRequest, RequestMemory.ANONYMOUS, HEAP);
 
     assertThat(head(begin("POST /v1/batch", JSON, "unknown", "content-length: 100")))
         .startsWith("HTTP/1.1 429");
@@ -289,7 +299,7 @@ final class RequestBoundsTest {
 
   @Test
   void aCallerWithTooManyOpenRequestsIsRejectedAndOthersAreServed() throws Exception {
-    hold(RequestMemory.ofOpenRequest(), "caller shop", HEAP / 16);
+    hold(RequestMemory::ofOpenRequest, "caller shop", HEAP / 16);
 
     assertThat(head(begin("POST " + RECORD, GRPC, shop, "content-length: 100")))
         .contains("grpc-status: 8", "TALLY_HEAP");

@@ -137,9 +137,7 @@ public final class RepairCommand extends ReportCommand {
           each.rangeId,
           damage.getFile(),
           damage.getNamespace(),
-          damage.getMetric().isEmpty()
-              ? (damage.hasEndMillis() ? "event ids" : "all")
-              : damage.getByLabel() ? "counts by label" : "counts",
+          contents(damage),
           damage.getMetric(),
           damage.hasStartMillis() ? Instant.ofEpochMilli(damage.getStartMillis()).toString() : "",
           damage.hasEndMillis() ? Instant.ofEpochMilli(damage.getEndMillis()).toString() : "",
@@ -150,5 +148,15 @@ public final class RepairCommand extends ReportCommand {
     }
     console.out().flush();
     console.note((discarded ? "discarded: " : "unreadable: ") + found.size());
+  }
+
+  private static String contents(DamagedHistory damage) {
+    if (damage.getNamespace().isEmpty()) {
+      return "request ids";
+    }
+    if (damage.getMetric().isEmpty()) {
+      return damage.hasEndMillis() ? "event ids" : "all";
+    }
+    return damage.getByLabel() ? "counts by label" : "counts";
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.ManualLoop;
+import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
@@ -66,6 +69,42 @@ final class TopologyFeedTest {
     loop.runAll();
 
     assertThat(late).hasSize(1);
+  }
+
+  @Test
+  void aShardInThisProcessReplacesItsSocket() {
+    List<StreamObserver<WatchTopologyResponse>> watchers = new ArrayList<>();
+    feed.watchInProcess(
+        cluster.address(0),
+        new LocalShard() {
+          @Override
+          public DirectMethods directMethods() {
+            return DirectMethods.NONE;
+          }
+
+          @Override
+          public boolean hasSession() {
+            return true;
+          }
+
+          @Override
+          public Runnable watchTopology(StreamObserver<WatchTopologyResponse> watcher) {
+            watchers.add(watcher);
+            return () -> watchers.remove(watcher);
+          }
+        });
+    loop.runAll();
+    cluster.moveSilently(2, 1);
+    watchers
+        .getFirst()
+        .onNext(WatchTopologyResponse.newBuilder().setTopology(cluster.message()).build());
+    loop.advance(Duration.ofSeconds(10));
+
+    assertThat(latest()).isEqualTo(cluster.message());
+    assertThat(cluster.watchers(0)).isZero();
+    feed.close();
+    loop.runAll();
+    assertThat(watchers).isEmpty();
   }
 
   @Test

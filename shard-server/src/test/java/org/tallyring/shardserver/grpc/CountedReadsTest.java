@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -122,9 +123,14 @@ final class CountedReadsTest {
     JournalCursor start = hold(JournalCursor.getDefaultInstance(), 60_000).getFirst();
     hold(start, 0);
     recordThroughMoves(() -> {});
+    // The moves can abandon every snapshot, and only a stored one releases the journal.
+    await()
+        .until(() -> {
+          record(List.of(1L));
+          return page("").hasRetainedFromMillis();
+        });
 
     assertThat(hold(start, 60_000).getGap()).isTrue();
-    assertThat(page("").hasRetainedFromMillis()).isTrue();
     assertThatThrownBy(
             () -> admin.readCounted(ReadCountedRequest.newBuilder().setFrom(start).build()))
         .hasMessageContaining("does not have the position");

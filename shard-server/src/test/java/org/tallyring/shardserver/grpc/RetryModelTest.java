@@ -60,6 +60,7 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.shardserver.ownership.term.RangeSettings;
 
 /**
  * Runs any admin operations between the attempts of random requests and stream batches. A final
@@ -107,7 +108,8 @@ final class RetryModelTest {
 
   @BeforeEach
   void startCluster() {
-    cluster = new ShardCluster(grpc);
+    // With so small a head, most retries find their request in a history file.
+    cluster = new ShardCluster(grpc, new RangeSettings(64L << 20, 1024, 64L << 20, 1));
     cluster.assign(ShardCluster.UNOWNED, SECOND);
     shards = List.of(cluster.channel(FIRST), cluster.channel(SECOND));
     admin = AdminServiceGrpc.newBlockingStub(shards.get(0));

@@ -7,8 +7,10 @@ import static org.tallyring.shardserver.grpc.RpcAssertions.assertRejected;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.key;
 
+import com.google.common.collect.MoreCollectors;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Status.Code;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -42,6 +44,35 @@ final class RangeRankingsTest {
     return held;
   }
 
+  @Test
+  void anUnreadPollRanksNoKeysButTheNextCollectionDoes() {
+    ShardCluster cluster = new ShardCluster(grpc);
+    CollectTopKRequest all = CollectTopKRequest.getDefaultInstance();
+    CollectTopKRequest unread = all.toBuilder().setUnread(true).build();
+    click(cluster);
+    RangeVersion before = firstVersion(cluster, all);
+    click(cluster);
+    cluster.pass(Duration.ofSeconds(1));
+
+    assertThat(firstVersion(cluster, unread)).isEqualTo(before);
+    assertThat(firstVersion(cluster, all)).isNotEqualTo(before);
+  }
+
+  private static RangeVersion firstVersion(ShardCluster cluster, CollectTopKRequest request) {
+    return cluster.collectTopK(FIRST, request).join().getRangesList().stream()
+        .map(CollectedRange::getVersion)
+        .filter(version -> version.getRangeId() == 0)
+        .collect(MoreCollectors.onlyElement());
+  }
+
+  private static void click(ShardCluster cluster) {
+    CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+        .record(
+            RecordRequest.newBuilder()
+                .addIncrements(Increment.newBuilder().setKey(key(0)).setMetric("clicks"))
+                .build());
+  }
+
   /**
    * With the new epoch, the aggregator would take the old state's version as the base of the next
    * delta, and keep the old rankings.
@@ -53,14 +84,7 @@ final class RangeRankingsTest {
     long epoch = lost.epoch();
     CountDownLatch retry = cluster.holdTimers(FIRST);
     cluster.journals.failNextAppend(0, true);
-    RecordRequest click =
-        RecordRequest.newBuilder()
-            .addIncrements(Increment.newBuilder().setKey(key(0)).setMetric("clicks"))
-            .build();
-    assertRejected(
-        Code.UNAVAILABLE,
-        ErrorReason.ERROR_REASON_IN_DOUBT,
-        () -> CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST)).record(click));
+    assertRejected(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT, () -> click(cluster));
     await().until(() -> lost.state() == RangeState.LOST);
     CountDownLatch reopening = holdLoop(lost);
     CountDownLatch otherRange = holdLoop(cluster.range(FIRST, 1));
