@@ -1,5 +1,8 @@
 package org.tallyring.aggregator.collect;
 
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,12 +27,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
 import org.tallyring.client.channel.ShardChannels;
-import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
@@ -258,24 +261,24 @@ final class ShardCallsTest {
     FakeShards shards =
         new FakeShards(new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2");
     AtomicBoolean hasSession = new AtomicBoolean(true);
-    GetTopologyResponse own = GetTopologyResponse.getDefaultInstance();
+    CollectTopKResponse own = CollectTopKResponse.newBuilder().setShardId("own").build();
     try (FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2")) {
       ShardCalls calls = new ShardCalls(cluster, loop);
       calls.addInProcessShard(
           requireNonNull(cluster.topology().addresses().get("shard-2")),
           new InProcessShard(
               DirectMethods.NONE.with(
-                  TopologyServiceGrpc.getGetTopologyMethod(),
+                  RangeServiceGrpc.getCollectTopKMethod(),
                   (request, deadline, cancelled) -> CompletableFuture.completedFuture(own)),
               hasSession::get,
               loop,
               () -> loop));
-      Supplier<GetTopologyResponse> call =
+      Supplier<CollectTopKResponse> call =
           () ->
               calls
                   .toAny(
-                      TopologyServiceGrpc.getGetTopologyMethod(),
-                      GetTopologyRequest.getDefaultInstance(),
+                      RangeServiceGrpc.getCollectTopKMethod(),
+                      CollectTopKRequest.getDefaultInstance(),
                       TIMEOUT,
                       Retry.SAFE)
                   .join();

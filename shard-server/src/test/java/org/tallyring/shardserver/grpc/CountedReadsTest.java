@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.grpc;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;

@@ -108,8 +108,8 @@ final class RetryModelTest {
 
   @BeforeEach
   void startCluster() {
-    // With so small a head, most retries find their request in a history file.
-    cluster = new ShardCluster(grpc, new RangeSettings(64L << 20, 1024, 64L << 20, 1));
+    // Frequent snapshots flush so small a head, and so move requests to history files.
+    cluster = new ShardCluster(grpc, new RangeSettings(1, 1, 64L << 20, 16 << 10));
     cluster.assign(ShardCluster.UNOWNED, SECOND);
     shards = List.of(cluster.channel(FIRST), cluster.channel(SECOND));
     admin = AdminServiceGrpc.newBlockingStub(shards.get(0));

@@ -19,10 +19,12 @@ import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.RankingId;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
 import org.tallyring.shardserver.grpc.ShardCluster;
 import org.tallyring.shardserver.ownership.meter.RangeState;
@@ -47,7 +49,15 @@ final class RangeRankingsTest {
   @Test
   void anUnreadPollRanksNoKeysButTheNextCollectionDoes() {
     ShardCluster cluster = new ShardCluster(grpc);
-    CollectTopKRequest all = CollectTopKRequest.getDefaultInstance();
+    CollectTopKRequest all =
+        CollectTopKRequest.newBuilder()
+            .setSelective(true)
+            .addSelected(
+                RankingId.newBuilder()
+                    .setNamespaceUid(ShardCluster.DEFAULT.getUid())
+                    .setMetric("clicks")
+                    .setWindow(Window.WINDOW_ALL))
+            .build();
     CollectTopKRequest unread = all.toBuilder().setUnread(true).build();
     click(cluster);
     RangeVersion before = firstVersion(cluster, all);
