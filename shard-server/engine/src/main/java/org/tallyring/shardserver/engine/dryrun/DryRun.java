@@ -26,6 +26,7 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.range.EngineState;
 import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.history.Feature;
 
 /**
  * Predicts the effect of a batch on the applied state, and changes nothing. The caller accounts for
@@ -76,7 +77,9 @@ public final class DryRun {
       }
     }
     int parts = PositionColumn.isIn(columns) ? known.sizeWith(PositionColumn.parts(columns)) : 0;
-    parts -= parts > SourcePositions.MAX_PARTS ? known.imports().size() : 0;
+    if (parts > SourcePositions.MAX_PARTS && state.history.has(Feature.EXPIRING_IMPORTS)) {
+      parts -= known.imports().size();
+    }
     return parts <= SourcePositions.MAX_PARTS
         ? null
         : BatchViolation.of(

@@ -133,6 +133,16 @@ class SourcePositionsTest {
   }
 
   @Test
+  void importsCountTowardsTheLimitOfPartsInAFormatThatDoesNotExpireThem() {
+    for (int part = 0; part < SourcePositions.MAX_PARTS; part++) {
+      Batches batch = Batches.batch().row("a", 1).readFrom("files", ImportParts.PREFIX + part, 0);
+      engine.apply(batch.entry().toBuilder().setStorageFormat(10).build());
+    }
+
+    assertThat(violation("files", ImportParts.PREFIX + "more")).contains("at most 10000");
+  }
+
+  @Test
   void theLockOfImportsHasOneHolderUntilItIsReleasedOrExpires() {
     ImportLocks locks = new ImportLocks();
     var first = GetSourcePositionsRequest.newBuilder().setNamespace("a").setLockHolder(1).build();
