@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -74,10 +75,21 @@ final class FileImport {
         .reduce("", (earlier, later) -> later.isEmpty() ? earlier : later);
   }
 
+  List<RowDigest> digests() {
+    return segments().stream().map(each -> each.stored().getDigest()).toList();
+  }
+
+  /** The time of its latest row that has a digest; {@link Long#MIN_VALUE} if there is none. */
+  long lastSecond() {
+    return digests().stream()
+        .filter(RowDigest::hasLastSecond)
+        .mapToLong(RowDigest::getLastSecond)
+        .reduce(Long.MIN_VALUE, Math::max);
+  }
+
   /** Whether it has rows of the same time as some others, or both have rows without one. */
   boolean meets(RowDigest other) {
-    for (Segment segment : segments()) {
-      RowDigest own = segment.stored().getDigest();
+    for (RowDigest own : digests()) {
       if ((own.getHasUntimedRows() && other.getHasUntimedRows())
           || (own.hasFirstSecond()
               && other.hasFirstSecond()
@@ -90,7 +102,7 @@ final class FileImport {
   }
 
   boolean hasUntimedRows() {
-    return segments().stream().anyMatch(each -> each.stored().getDigest().getHasUntimedRows());
+    return digests().stream().anyMatch(RowDigest::getHasUntimedRows);
   }
 
   boolean countsAny(Set<String> metrics) {

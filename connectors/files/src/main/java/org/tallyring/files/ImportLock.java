@@ -5,9 +5,11 @@ import io.grpc.StatusRuntimeException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
+import org.tallyring.proto.v1.GetSourcePositionsResponse;
 
 /**
  * The lock of a namespace's imports. A command holds it from before it queries the earlier imports
@@ -19,38 +21,37 @@ final class ImportLock implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(100);
 
   private final GetSourcePositionsRequest request;
-  private final Predicate<GetSourcePositionsRequest> attempt;
+  private final Function<GetSourcePositionsRequest, GetSourcePositionsResponse> retrying;
+  private final Consumer<GetSourcePositionsRequest> attempt;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Thread renewals;
-  private volatile boolean lost;
 
   /**
-   * Waits for the lock.
+   * Waits for the lock, as long as its holder renews it. A large import can take hours.
    *
-   * @param retrying sends a request until the cluster responds, and returns whether it was granted
-   * @param attempt does so once
-   * @throws ConnectorException if another command holds it until the deadline
+   * @param retrying sends a request until the cluster responds
+   * @param attempt sends it once
    */
   ImportLock(
-      ReplayTarget target,
-      Predicate<GetSourcePositionsRequest> retrying,
-      Predicate<GetSourcePositionsRequest> attempt) {
+      String namespace,
+      Function<GetSourcePositionsRequest, GetSourcePositionsResponse> retrying,
+      Consumer<GetSourcePositionsRequest> attempt,
+      Consumer<String> notes) {
+    this.retrying = retrying;
     this.attempt = attempt;
     request =
         GetSourcePositionsRequest.newBuilder()
-            .setNamespace(target.namespace())
+            .setNamespace(namespace)
             .setSource(ImportHistory.DEFAULT_SOURCE)
             .setLockHolder(new SecureRandom().nextLong() | 1)
             // A server of 0.10.0 has no locks, and would return all positions.
             .setPartPrefix("no part")
             .build();
-    String waiting = "another import into " + target.namespace() + " is checking its files";
-    for (Duration waited = POLL; !retrying.test(request); waited = waited.plus(POLL)) {
-      if (waited.compareTo(target.deadline()) > 0) {
-        throw ConnectorException.failed(waiting + ". Nothing was counted. Run the command again");
-      }
+    for (Duration waited = POLL;
+        retrying.apply(request).getIsLocked();
+        waited = waited.plus(POLL)) {
       if (waited.equals(RENEWAL)) {
-        target.notes().accept(waiting + "; waiting for it");
+        notes.accept("another import into " + namespace + " is checking its files; waiting for it");
       }
       Uninterruptibles.sleepUninterruptibly(POLL);
     }
@@ -62,16 +63,27 @@ final class ImportLock implements AutoCloseable {
     while (!unlock) {
       unlock = Uninterruptibles.awaitUninterruptibly(closed, RENEWAL);
       try {
-        lost |= !attempt.test(request.toBuilder().setUnlock(unlock).build());
+        attempt.accept(request.toBuilder().setUnlock(unlock).build());
       } catch (StatusRuntimeException unreachable) {
         // The next renewal tries again, and a lock that is not released expires.
       }
     }
   }
 
-  /** Fails if another command has taken the lock, as it can after a pause or a failover. */
-  void requireHeld() {
-    if (lost) {
+  /**
+   * Fails if another command has the lock, or has had it and stored a segment. A pause or a
+   * failover permits that, because the lock is a lease and is not journaled.
+   *
+   * @param number that of the first segment of this command, which the other one would choose too
+   */
+  void requireUndisturbed(long number) {
+    GetSourcePositionsRequest stored =
+        request.toBuilder()
+            .clearLockHolder()
+            .setAllSources(true)
+            .setPartPrefix(Segment.prefix(number))
+            .build();
+    if (retrying.apply(request).getIsLocked() || retrying.apply(stored).getPositionsCount() > 0) {
       throw ConnectorException.failed(
           "another import began while this one checked its files. Nothing was counted. Run the command again");
     }

@@ -8,8 +8,6 @@ import com.google.common.hash.Hashing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -66,13 +64,13 @@ final class ImportMatcher {
               .anyMatch(each -> each.stored().getPathHash() == location.getPathHash());
     }
 
-    /** Whether an import has read it before it was renamed. */
-    boolean wasMovedFrom(FileImport other) {
+    /** Whether an import has read it, at any path, and it has not been modified since. */
+    boolean wasReadBy(FileImport other) {
       return other.segments().stream()
           .map(Segment::stored)
           .anyMatch(each ->
               each.getModifiedMillis() == location.getModifiedMillis()
-                  && Files.notExists(Path.of(each.getPath())));
+                  && each.getFileKey() == location.getFileKey());
     }
   }
 
@@ -227,7 +225,7 @@ final class ImportMatcher {
             || input.form.format().isLog()
             || !input.file.isRegular()
             || other.path().isEmpty()
-            || input.wasMovedFrom(other));
+            || input.wasReadBy(other));
   }
 
   /** The imports of this source that a file may belong to, with the most likely first. */

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -122,11 +123,13 @@ public final class InputFile {
     while (Utf8.encodedLength(shown) > MAX_PATH_BYTES) {
       shown = shown.substring(shown.offsetByCodePoints(0, 1));
     }
+    BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
     return ImportSegment.newBuilder()
         .setPath(shown)
         .setPathHash(
             Hashing.sha256().hashString(RotatedFiles.withoutSuffixes(real), UTF_8).asLong())
-        .setModifiedMillis(Files.getLastModifiedTime(path).toMillis())
+        .setModifiedMillis(attributes.lastModifiedTime().toMillis())
+        .setFileKey(Objects.hashCode(attributes.fileKey()))
         .build();
   }
 

@@ -99,9 +99,9 @@ public record ReplayTarget(
       Segment lastAdded = null;
       if (check != null) {
         check.check(metrics);
-        lastAdded = check.lastAdded();
-        if (lock != null) {
-          lock.requireHeld();
+        if (lock != null && !check.added().isEmpty()) {
+          lock.requireUndisturbed(check.added().getFirst().number());
+          lastAdded = check.added().getLast();
         }
         check.incomplete().forEach(each -> ReplayUndo.undo(this, replay.plan(), each));
       }
@@ -153,9 +153,10 @@ public record ReplayTarget(
     var stub = CounterServiceGrpc.newBlockingStub(connection.channel());
     try {
       return new ImportLock(
-          this,
-          request -> !callWithRetries(connection, stub, each -> send(each, request)).getIsLocked(),
-          request -> !send(stub.withDeadlineAfter(ImportLock.RENEWAL), request).getIsLocked());
+          namespace,
+          request -> callWithRetries(connection, stub, each -> send(each, request)),
+          request -> send(stub.withDeadlineAfter(ImportLock.RENEWAL), request),
+          notes);
     } catch (ConnectorException e) {
       if (Status.fromThrowable(e).getCode() != Status.Code.PERMISSION_DENIED) {
         throw e;

@@ -35,8 +35,8 @@ final class RowComparison {
     /** The sums of the rows of its first and its last second. */
     final TreeMap<Long, Integer> edges = new TreeMap<>();
 
-    Other(FileImport of) {
-      digests = of.segments().stream().map(each -> each.stored().getDigest()).toList();
+    Other(List<RowDigest> digests) {
+      this.digests = digests;
       periods =
           new Periods(digests.stream().mapToLong(RowDigest::getPeriodSeconds).reduce(1, Math::max));
       for (RowDigest digest : digests) {
@@ -51,6 +51,11 @@ final class RowComparison {
         }
       }
       edges.keySet().removeIf(second -> second > seconds.getMin() && second < seconds.getMax());
+    }
+
+    /** An import by 0.10.0 has only the times of its rows. */
+    boolean hasPeriods() {
+      return digests.getFirst().getPeriodSeconds() > 0;
     }
   }
 
@@ -79,7 +84,7 @@ final class RowComparison {
       FileSurvey survey,
       boolean isWholeFile,
       boolean isLog,
-      List<FileImport> imports,
+      Map<FileImport, List<RowDigest>> imports,
       Consumer<Consumer<InputRow>> reread) {
     this.survey = survey;
     this.own = survey.digest();
@@ -88,8 +93,8 @@ final class RowComparison {
     // Restricts the memory to the periods that can be equal, however long the file is.
     Map<Long, Periods> wanted = new HashMap<>();
     Set<Long> runRows = new HashSet<>();
-    for (FileImport each : imports) {
-      Other other = new Other(each);
+    for (FileImport each : imports.keySet()) {
+      Other other = new Other(imports.get(each));
       others.put(each, other);
       other.edges.keySet().forEach(second -> edges.put(second, 0));
       for (RowDigest digest : other.digests) {
@@ -130,7 +135,7 @@ final class RowComparison {
    *
    * @param isSamePath whether it was read from the same path
    * @param mayAdjoin whether the new rows may continue it, so that both have one time in common
-   * @return null if they are new
+   * @return null if the digests show no repetition
    */
   @Nullable String repetition(FileImport of, boolean isSamePath, boolean mayAdjoin) {
     Other other = Objects.requireNonNull(others.get(of));
@@ -154,39 +159,72 @@ final class RowComparison {
   }
 
   private @Nullable String repeatedPeriod(Other other, boolean mayAdjoin) {
-    long first = Math.max(own.getFirstSecond(), other.seconds.getMin());
-    long last = Math.min(own.getLastSecond(), other.seconds.getMax());
-    if (first > last || (mayAdjoin && first == last)) {
+    long first = first(other);
+    long last = last(other);
+    if (first > last || (mayAdjoin && first == last) || !other.hasPeriods()) {
       return null;
     }
-    String time = "from " + Instant.ofEpochSecond(first) + " to " + Instant.ofEpochSecond(last);
     long seconds = other.periods.seconds();
-    boolean hasDigests = other.digests.getFirst().getPeriodSeconds() > 0;
-    boolean hasWholePeriod = hasDigests && other.periods.hasPeriodWithin(first, last);
     LongStream periodsRepeated =
         other.periods.repeatedBy(periods.getOrDefault(seconds, new Periods(seconds)), first, last);
     LongStream edgesRepeated =
         other.edges.subMap(first, true, last, true).entrySet().stream()
-            .filter(edge ->
-                hasDigests && !hasWholePeriod && edge.getValue().equals(edges.get(edge.getKey())))
+            .filter(
+                edge -> !hasWholePeriod(other) && edge.getValue().equals(edges.get(edge.getKey())))
             .mapToLong(Map.Entry::getKey);
     OptionalLong repeated = LongStream.concat(periodsRepeated, edgesRepeated).findFirst();
-    if (repeated.isPresent()) {
-      return "overlaps %s: both cover the time "
-          + time
-          + ", and have the same rows at "
-          + Instant.ofEpochSecond(Math.max(first, repeated.getAsLong()));
-    }
-    boolean isComparable =
-        hasDigests
-            && (hasWholePeriod
-                || seconds <= Periods.HOUR
-                || !isWholeFile
-                || (first == last && other.edges.containsKey(first))
-                || last - first == other.seconds.getMax() - other.seconds.getMin());
-    return isComparable || (isLog && last - first <= LOG_DISORDER_SECONDS && !isInside(other))
+    return repeated.isEmpty()
         ? null
-        : "overlaps %s: both cover the time " + time + ", in which their rows cannot be compared";
+        : overlap(other)
+            + ", and have the same rows at "
+            + Instant.ofEpochSecond(Math.max(first, repeated.getAsLong()));
+  }
+
+  /** Whether the time that both cover is too short for the periods of another import. */
+  boolean isWithinPeriod(FileImport of, boolean mayAdjoin) {
+    Other other = Objects.requireNonNull(others.get(of));
+    long seconds = last(other) - first(other);
+    return own.hasFirstSecond()
+        && first(other) <= last(other)
+        && !(mayAdjoin && seconds == 0)
+        && !(isLog && seconds <= LOG_DISORDER_SECONDS && !isInside(other))
+        && !hasWholePeriod(other);
+  }
+
+  /**
+   * Says why rows {@linkplain #isWithinPeriod within a period} cannot be taken for new ones.
+   *
+   * @return null if they repeat no hour, or the edges of the other import show that they differ
+   */
+  @Nullable String doubt(FileImport of) {
+    Other other = Objects.requireNonNull(others.get(of));
+    long seconds = last(other) - first(other);
+    boolean isComparable =
+        other.hasPeriods()
+            && (other.periods.seconds() <= Periods.HOUR
+                || !isWholeFile
+                || (seconds == 0 && other.edges.containsKey(first(other)))
+                || seconds == other.seconds.getMax() - other.seconds.getMin());
+    return isComparable ? null : overlap(other) + ", in which their rows cannot be compared";
+  }
+
+  private String overlap(Other other) {
+    return "overlaps %s: both cover the time from "
+        + Instant.ofEpochSecond(first(other))
+        + " to "
+        + Instant.ofEpochSecond(last(other));
+  }
+
+  private long first(Other other) {
+    return Math.max(own.getFirstSecond(), other.seconds.getMin());
+  }
+
+  private long last(Other other) {
+    return Math.min(own.getLastSecond(), other.seconds.getMax());
+  }
+
+  private boolean hasWholePeriod(Other other) {
+    return other.hasPeriods() && other.periods.hasPeriodWithin(first(other), last(other));
   }
 
   private boolean isInside(Other other) {

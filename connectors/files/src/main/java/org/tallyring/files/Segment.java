@@ -38,7 +38,7 @@ final class Segment {
       Pattern.compile("[0-9]+-[0-9a-f]{32}((~(-?[0-9a-z]{1,12})?){8}~[-\\w]*)?");
 
   /** In a name of 0.10.0, the bytes before the rows whose high halves are event times. */
-  private static final int RELEASED_HEADER_BYTES = 20;
+  static final int RELEASED_HEADER_BYTES = 20;
 
   private final String name;
   private final long number;
@@ -57,16 +57,16 @@ final class Segment {
 
   /** Creates a segment that has counted nothing. The number of an open one is 0. */
   static Segment of(long number, ImportSegment stored) {
-    String start =
-        number == 0
-            ? OPEN
-            : ImportParts.PREFIX
-                + Strings.padStart(Long.toString(number), NUMBER_DIGITS, '0')
-                + "~";
     return new Segment(
-        start + Base64.getUrlEncoder().withoutPadding().encodeToString(stored.toByteArray()),
+        (number == 0 ? OPEN : prefix(number))
+            + Base64.getUrlEncoder().withoutPadding().encodeToString(stored.toByteArray()),
         number,
         stored);
+  }
+
+  /** The start of the name of a closed segment. */
+  static String prefix(long number) {
+    return ImportParts.PREFIX + Strings.padStart(Long.toString(number), NUMBER_DIGITS, '0') + "~";
   }
 
   /** Parses the name of a part, without its dialect. Returns empty if it names no file. */

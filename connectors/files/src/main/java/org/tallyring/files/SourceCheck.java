@@ -1,18 +1,25 @@
 package org.tallyring.files;
 
+import static java.util.Comparator.comparingLong;
+import static java.util.stream.Collectors.toMap;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.files.CountedLines.Changed;
@@ -42,6 +49,16 @@ import org.tallyring.proto.v1.NamespaceDefinition;
  */
 final class SourceCheck {
 
+  private static final String REPLACE =
+      "To replace the earlier import, first repeat its command with --undo";
+
+  /** The error about the latest import advises a {@code --start} that avoids the others too. */
+  private static final Comparator<FileImport> LATEST_FIRST =
+      comparingLong(FileImport::lastSecond).reversed();
+
+  /** The new rows of a file, which can be read again. */
+  private record NewRows(Input input, FileSurvey survey, Consumer<Consumer<InputRow>> reread) {}
+
   private final ImportHistory history;
   private final Replay replay;
   private final ReplayPlan plan;
@@ -52,7 +69,6 @@ final class SourceCheck {
   private final ImportMatcher matcher;
   private final Map<InputFile, FileImport> resumed = new HashMap<>();
 
-  /** The segments that this command adds, in the order of its rows. */
   private final List<Segment> added = new ArrayList<>();
 
   /** The file of each closed segment that this command resumes, by the name of the segment. */
@@ -105,9 +121,9 @@ final class SourceCheck {
     return matcher.incomplete();
   }
 
-  /** The last segment that this command adds; null if it adds none. */
-  @Nullable Segment lastAdded() {
-    return added.isEmpty() ? null : added.getLast();
+  /** The segments that this command adds, in the order of its rows. */
+  List<Segment> added() {
+    return added;
   }
 
   /**
@@ -117,8 +133,9 @@ final class SourceCheck {
    */
   void check(NamespaceMetrics metrics) {
     Replay surveys = replay.silent();
+    EarlierFiles earlier = new EarlierFiles(replay, metrics);
     for (Input input : matcher.inputs()) {
-      check(input, surveys, metrics);
+      check(input, surveys, metrics, earlier);
       if (added.size() > ImportHistory.MAX_SEGMENTS) {
         throw ConnectorException.failed(
             "one command can import at most %d new files. Nothing was counted. Import them in several commands, the oldest first"
@@ -127,7 +144,7 @@ final class SourceCheck {
     }
   }
 
-  private void check(Input input, Replay surveys, NamespaceMetrics metrics) {
+  private void check(Input input, Replay surveys, NamespaceMetrics metrics, EarlierFiles earlier) {
     boolean isCopy = matcher.beginsCopy(input);
     FileImport own = isCopy ? null : ownImport(input);
     List<FileImport> sameStart =
@@ -135,6 +152,7 @@ final class SourceCheck {
             ? List.of()
             : history.startingLike(input.start().head()).stream()
                 .filter(each -> !each.equals(own))
+                .sorted(LATEST_FIRST)
                 .toList();
     // A stream may never end, so it is read only as far as another import has.
     long streamEnd = sameStart.stream().mapToLong(FileImport::end).max().orElse(0);
@@ -160,24 +178,41 @@ final class SourceCheck {
             });
           }
         });
+    Map<Long, NewRows> newRows = new TreeMap<>();
+    gaps.forEach((from, survey) -> {
+      Consumer<Consumer<InputRow>> reread =
+          consumer ->
+              surveys.survey(
+                  input.file(),
+                  streamEnd,
+                  metrics,
+                  row -> {
+                    if (gapOf(row, own) == from) {
+                      consumer.accept(row);
+                    }
+                  });
+      newRows.put(from, new NewRows(input, survey, reread));
+    });
     Set<FileImport> unrelated = new HashSet<>();
     for (FileImport other : sameStart) {
-      if (gaps.values().stream().anyMatch(survey -> isRival(input, survey, other))) {
+      Optional<NewRows> rivalling =
+          newRows.values().stream().filter(rows -> isRival(input, rows.survey, other)).findFirst();
+      if (rivalling.isPresent()) {
         Difference difference = input.compare(new CountedLines(other));
-        if (difference == null && (excludesRowsOf(other) || isDatedApart(other))) {
+        if (difference == null && (excludesRowsOf(other) || isDatedApart(input, other))) {
           unrelated.add(other);
         } else if (own == null && difference instanceof Shorter && isOlderVersion(input, other)) {
           notes.accept(input.file().name() + " is skipped: a longer version of it was imported");
           matcher.positions().skip(input.file());
           return;
         } else if (selecting.contains(other)) {
-          requireOtherLines(input, own == null, other, difference);
+          requireOtherLines(rivalling.get(), own == null, other, difference);
         }
       }
     }
     if (!isCopy && !follows) {
-      gaps.forEach((from, survey) -> {
-        if (own != null && from > 0 && mayBeAnotherDay(own, survey)) {
+      newRows.forEach((from, rows) -> {
+        if (own != null && mayBeAnotherDay(rows, from, own)) {
           throw conflict(
               input,
               own,
@@ -185,23 +220,8 @@ final class SourceCheck {
                   .formatted(input.file().name(), describe(input, own)),
               "If it is that file and has grown, add --resume");
         }
-        requireNotExpired(input, survey, metrics);
-        requireNewRows(
-            input,
-            own,
-            from,
-            survey,
-            unrelated,
-            consumer ->
-                surveys.survey(
-                    input.file(),
-                    streamEnd,
-                    metrics,
-                    row -> {
-                      if (gapOf(row, own) == from) {
-                        consumer.accept(row);
-                      }
-                    }));
+        requireNotExpired(input, rows.survey, metrics);
+        requireNewRows(rows, own, from == 0, unrelated, earlier);
       });
     }
     FileImport target = own;
@@ -230,7 +250,7 @@ final class SourceCheck {
     Input first = Objects.requireNonNull(matcher.inputOf(own));
     if (first.index() != input.index()
         && input.compare(new CountedLines(own)) instanceof Changed changed) {
-      throw conflict(input, own, changed.describe(input.file().name()));
+      throw conflict(input, own, changed.describe(input.file().name()), REPLACE);
     }
     return own;
   }
@@ -276,11 +296,18 @@ final class SourceCheck {
         .anyMatch(theirs -> plan.columns().rows().where().stream().anyMatch(theirs::excludes));
   }
 
-  /** Whether {@code --at} dates the rows of both imports, at different times. */
-  private boolean isDatedApart(FileImport other) {
+  /**
+   * Whether {@code --at} gives the rows another time than an import did. An unmodified file that
+   * was imported without a time is no other day's.
+   */
+  private boolean isDatedApart(Input input, FileImport other) {
     Long at = plan.columns().rows().times().at();
     Long otherAt = other.times().at();
-    return plan.columns().time() == null && at != null && otherAt != null && !at.equals(otherAt);
+    return plan.columns().time() == null
+        && at != null
+        && (otherAt == null
+            ? other.hasUntimedRows() && !input.wasReadBy(other)
+            : !at.equals(otherAt));
   }
 
   /** The copy of a copytruncate lacks the lines that were written just before the truncation. */
@@ -293,7 +320,8 @@ final class SourceCheck {
 
   /** Fails if a file has the lines of another import that starts like it, or is a version of it. */
   private void requireOtherLines(
-      Input input, boolean isNew, FileImport other, @Nullable Difference difference) {
+      NewRows rows, boolean isNew, FileImport other, @Nullable Difference difference) {
+    Input input = rows.input;
     String name = input.file().name();
     if (difference == null && matcher.fits(other)) {
       if (isNew) {
@@ -305,23 +333,36 @@ final class SourceCheck {
       }
     } else if (difference == null) {
       throw conflict(
-          input,
+          rows,
           other,
           "%s was already imported %s%s"
               .formatted(name, howItDiffers(other), asOther(input, other)));
-    } else if (isNew && !isDatedApart(other) && (other.isOpen() || isReissue(input, other))) {
-      throw conflict(input, other, difference.describe(name) + asOther(input, other));
+    } else if (isNew && !isDatedApart(input, other) && isReissue(input, other)) {
+      throw conflict(rows, other, difference.describe(name) + asOther(input, other));
     }
   }
 
-  /** Whether a file replaces one that has the same first row, with the same time. */
+  /**
+   * Whether a file replaces one that has the same first row: with the same time, or with no digests
+   * to show otherwise.
+   */
   private boolean isReissue(Input input, FileImport other) {
+    if (other.isOpen()) {
+      return !input.file().isRegular() || !ReleasedSamples.recognizes(other);
+    }
     return (input.hasPathOf(other) || !input.file().isRegular()) && !other.hasUntimedRows();
   }
 
   /** Whether a file that seems to have grown may be a new one that has replaced the old. */
-  private boolean mayBeAnotherDay(FileImport own, FileSurvey added) {
-    return own.hasUntimedRows() && !added.hasIds() && !history.isNamed() && !plan.resumes();
+  private boolean mayBeAnotherDay(NewRows rows, long from, FileImport own) {
+    // An incomplete segment is no longer part of its import.
+    boolean lacksTimes =
+        (from > 0 && own.hasUntimedRows())
+            || incomplete().stream()
+                .anyMatch(each ->
+                    each.input().index() == rows.input.index()
+                        && each.segment().stored().getDigest().getHasUntimedRows());
+    return lacksTimes && !rows.survey.hasIds() && !history.isNamed() && !plan.resumes();
   }
 
   private void requireNotExpired(Input input, FileSurvey survey, NamespaceMetrics metrics) {
@@ -344,30 +385,76 @@ final class SourceCheck {
   }
 
   private void requireNewRows(
-      Input input,
+      NewRows rows,
       @Nullable FileImport own,
-      long from,
-      FileSurvey survey,
+      boolean isWholeFile,
       Set<FileImport> unrelated,
-      Consumer<Consumer<InputRow>> reread) {
+      EarlierFiles earlier) {
+    Input input = rows.input;
     boolean isLog = input.form().format().isLog();
-    RowDigest digest = survey.digest();
+    RowDigest digest = rows.survey.digest();
+    Predicate<FileImport> isRival =
+        other -> !unrelated.contains(other) && isRival(input, rows.survey, other);
+    if (own == null && digest.getHasUntimedRows() && input.file().isRegular()) {
+      FileImport other =
+          ReleasedSamples.find(input, history.all().stream().filter(isRival).toList());
+      if (other != null) {
+        throw conflict(
+            rows, other, input.file().name() + " repeats rows of " + describe(input, other));
+      }
+    }
     List<FileImport> rivals =
         history.all().stream()
-            .filter(other -> other.meets(digest))
-            .filter(other -> !unrelated.contains(other) && isRival(input, survey, other))
+            .filter(other -> other.meets(digest) && isRival.test(other))
             // Distinct events without a time have equal rows, also within one file.
             .filter(other -> !other.equals(own) || !digest.getHasUntimedRows())
+            .sorted(LATEST_FIRST)
             .toList();
-    RowComparison comparison = new RowComparison(survey, from == 0, isLog, rivals, reread);
+    // A log can have equal lines on both sides of a rotation, within one second.
+    Predicate<FileImport> mayAdjoin =
+        other -> other.equals(own) || (isLog && matcher.inputOf(other) != null);
+    Map<FileImport, List<RowDigest>> digests =
+        rivals.stream().collect(toMap(other -> other, FileImport::digests));
+    RowComparison stored = new RowComparison(rows.survey, isWholeFile, isLog, digests, rows.reread);
+    Map<FileImport, List<RowDigest>> reread = new HashMap<>();
     for (FileImport other : rivals) {
-      // A log can have equal lines on both sides of a rotation, within one second.
-      boolean mayAdjoin = other.equals(own) || (isLog && matcher.inputOf(other) != null);
-      String repetition = comparison.repetition(other, input.hasPathOf(other), mayAdjoin);
-      if (repetition != null) {
-        String origin = other.equals(own) ? "its own earlier lines" : describe(input, other);
-        throw conflict(input, other, input.file().name() + " " + repetition.formatted(origin));
+      require(
+          rows,
+          own,
+          other,
+          stored.repetition(other, input.hasPathOf(other), mayAdjoin.test(other)));
+      boolean isShort = stored.isWithinPeriod(other, mayAdjoin.test(other));
+      boolean hasOtherOptions = other.identity().getOptions() != plan.fingerprint();
+      Optional<RowDigest> again = Optional.empty();
+      if ((isShort || hasOtherOptions) && digest.hasFirstSecond() && !excludesRowsOf(other)) {
+        again =
+            isShort
+                ? earlier.digest(other, digest.getFirstSecond(), digest.getLastSecond())
+                : earlier.digest(other, Long.MIN_VALUE, Long.MAX_VALUE);
       }
+      again.ifPresent(found -> reread.put(other, List.of(found)));
+      if (isShort && (again.isEmpty() || hasOtherOptions) && !excludesRowsOf(other)) {
+        require(rows, own, other, stored.doubt(other));
+      }
+    }
+    RowComparison exact = new RowComparison(rows.survey, isWholeFile, isLog, reread, rows.reread);
+    for (FileImport other : rivals) {
+      if (reread.containsKey(other)) {
+        require(
+            rows,
+            own,
+            other,
+            exact.repetition(other, input.hasPathOf(other), mayAdjoin.test(other)));
+      }
+    }
+  }
+
+  /** Fails if a {@link RowComparison} has an objection. */
+  private void require(
+      NewRows rows, @Nullable FileImport own, FileImport other, @Nullable String objection) {
+    if (objection != null) {
+      String origin = other.equals(own) ? "its own earlier lines" : describe(rows.input, other);
+      throw conflict(rows, other, rows.input.file().name() + " " + objection.formatted(origin));
     }
   }
 
@@ -486,27 +573,46 @@ final class SourceCheck {
         : "with other options";
   }
 
-  private ConnectorException conflict(Input input, FileImport other, String what) {
-    OptionalLong last =
-        other.segments().stream()
-            .map(each -> each.stored().getDigest())
-            .filter(RowDigest::hasLastSecond)
-            .mapToLong(RowDigest::getLastSecond)
-            .max();
-    String later =
-        last.isEmpty()
+  private ConnectorException conflict(NewRows rows, FileImport other, String what) {
+    return conflict(rows.input, other, what, adviseStart(rows, other) + REPLACE);
+  }
+
+  /** Says how to count the rows after those of another import; empty if that cannot be done. */
+  private String adviseStart(NewRows rows, FileImport other) {
+    long last = other.lastSecond();
+    RowDigest digest = rows.survey.digest();
+    // Nothing is known about the times of the lines that an open segment has gained.
+    if (last == Long.MIN_VALUE
+        || (rows.input.file().isRegular() && digest.getLastSecond() <= last)
+        || other.segments().stream()
+            .anyMatch(each -> each.isOpen() && each.end() > each.stored().getReleasedLength())) {
+      return "";
+    }
+    AtomicInteger ownSum = new AtomicInteger();
+    rows.reread.accept(row -> {
+      Long time = row.timeMillis();
+      if (time != null && FileSurvey.second(time) == last) {
+        ownSum.addAndGet((int) FileSurvey.hash(row));
+      }
+    });
+    int otherSum =
+        other.digests().stream()
+            .filter(each -> each.getLastSecond() == last)
+            .mapToInt(RowDigest::getLastSecondSum)
+            .sum();
+    // If rows have only dates, the earlier file may have ended in the middle of its last day.
+    String omitted =
+        ownSum.get() == 0 || otherSum == 0 || ownSum.get() == otherSum
             ? ""
-            : "To count only the later rows, add --start %s. "
-                .formatted(Instant.ofEpochSecond(last.getAsLong() + 1));
-    return conflict(
-        input,
-        other,
-        what,
-        later + "To replace the earlier import, first repeat its command with --undo");
+            : "That omits its rows at %s, which differ from the earlier ones: to count them instead, undo the earlier import, repeat it with --end %<s, and use --start %<s. "
+                .formatted(Instant.ofEpochSecond(last));
+    return "To count only the later rows, add --start %s. %s"
+        .formatted(Instant.ofEpochSecond(last + 1), omitted);
   }
 
   private ConnectorException conflict(
       Input input, FileImport other, String what, String ifSameEvents) {
+    boolean canBeDated = other.hasUntimedRows() && plan.columns().rows().times().at() == null;
     String option =
         matcher.isSameFile(input, other) && !plan.resumes()
             ? "add --again"
@@ -517,6 +623,6 @@ final class SourceCheck {
                 history.isNamed() ? "source " + history.source() + ": " : "",
                 what,
                 ifSameEvents,
-                other.hasUntimedRows() ? "date them with --at, or " + option : option));
+                canBeDated ? "date them with --at, or " + option : option));
   }
 }

@@ -527,6 +527,119 @@ final class SourceCheckTest {
     assertThat(replay(HEADER + rows(5, 9))).isEqualTo(4);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {100, 3_000})
+  void aShortFileWithinALongImportIsComparedWithThatFile(int hours) throws IOException {
+    source = null;
+    replay(HEADER + every(60, 0, hours * 60));
+
+    assertConflict(() -> replay(file("b.csv", HEADER + every(60, 1_000, 1_015))), "the same rows");
+    assertThat(replay(file("b.csv", HEADER + "late," + START.plusSeconds(60_000) + ",1\n")))
+        .isEqualTo(1);
+  }
+
+  @Test
+  void aShortFileCannotBeComparedWithALongImportWhoseFileHasChanged() throws IOException {
+    source = null;
+    replay(HEADER + every(3_600, 0, 3_000));
+    Files.writeString(directory.resolve("a.csv"), HEADER);
+
+    assertConflict(() -> replay(file("b.csv", HEADER + every(3_600, 9, 11))), "cannot be compared");
+  }
+
+  @Test
+  void anOverlapIsFoundAlthoughAnOptionChangesEveryRow() throws IOException {
+    source = null;
+    replay(HEADER + every(3_600, 0, 720));
+    columns =
+        MappingOptions.parse(
+            Map.of("key", List.of("k"), "time", List.of("t"), "user", List.of("n")), name -> name);
+    fingerprint = 1;
+
+    String download = HEADER + every(3_600, 24, 744);
+    assertConflict(() -> replay(file("b.csv", download)), "the same rows");
+    assertThat(replay(file("c.csv", download.replace("key-", "other-")))).isEqualTo(720);
+  }
+
+  @Test
+  void theAdvisedStartFollowsAllEarlierDownloads() throws IOException {
+    replay(HEADER + rows(0, 200));
+    select(200, null);
+    replay(HEADER + rows(20, 220));
+    select(null, null);
+
+    assertConflict(() -> replay(HEADER + rows(40, 240)), "--start " + START.plusSeconds(220));
+    assertConflict(() -> replay(HEADER + rows(40, 100)), "Nothing was counted. To replace");
+  }
+
+  @Test
+  void theAdviceDoesNotLoseTheRestOfADay() throws IOException {
+    replay(days(0, 30, false));
+
+    assertConflict(
+        () -> replay(days(1, 31, false) + "mug,2024-06-30,1\n"),
+        "repeat it with --end 2024-06-30T00:00:00Z");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a.csv", "tuesday.csv"})
+  void aFileThatIsDatedAsAdvisedCounts(String name) throws IOException {
+    source = null;
+    columns = columns("k", null);
+    InputFile monday = file("a.csv", "k\nlamp\nmug\n");
+    replay(monday);
+    dateAt(0);
+    assertConflict(() -> replay(monday), "with another --start, --end or --at");
+
+    InputFile tuesday = file(name, "k\nlamp\nmug\ndesk\n");
+    Files.setLastModifiedTime(Path.of(tuesday.name()), FileTime.from(START.plusSeconds(86_400)));
+    setTimes(RowTimes.NONE);
+    assertConflict(() -> replay(tuesday), "date them with --at");
+    dateAt(86_400);
+    assertThat(replay(tuesday)).isEqualTo(3);
+    assertThat(replay(tuesday)).isZero();
+  }
+
+  @Test
+  void anotherDayWithoutTimesIsNotTakenForTheEndOfALine() throws IOException {
+    source = null;
+    columns = columns("k", null);
+    replay("k\nkey-1");
+
+    assertConflict(() -> replay("k\nkey-12"), "has grown, add --resume");
+  }
+
+  @Test
+  void anEqualFileFromOneArchiveIsNotTakenForADeletedOne() throws IOException {
+    source = null;
+    InputFile south = file("south.csv", HEADER + rows(0, 3));
+    replay(file("north.csv", HEADER + rows(0, 3)));
+    Files.delete(directory.resolve("north.csv"));
+
+    assertConflict(() -> replay(south), "--source");
+  }
+
+  /** Release 0.10.0 has stored this part for the rows of {@code keys(1, 300, 50)}. */
+  @Test
+  void aFileWithoutTimesFromTheLastReleaseIsFoundInOtherFiles() throws IOException {
+    String part =
+        "9-f31fc1619d6aad950cd289aa976b5f88~1k6fue4~~~~0~0~mynqueg0~1kb~76FQpy__OXyDPciqF6OtQgAAACAAAAAAQVb9QgAAAABFYqBvAAAAAD1jhIoAAAAAuwOwpwAAAAAhhzIgAAAAAEDHoUsAAAAASL1s7QAAAACAovDkAAAAADR2byEAAAAAmj2hPQAAAADQo4xE+";
+    source = null;
+    columns = columns("k", null);
+    ranges.put(new Slot(ImportHistory.DEFAULT_SOURCE, part, "clicks", 0), 1_049_100_288L);
+    List<String> keys = keys(1, 400, 50);
+    String sorted = keys.stream().limit(300).sorted().collect(Collectors.joining());
+
+    assertConflict(() -> replay("k\n" + sorted), "repeats rows of");
+    assertConflict(
+        () -> replay("k\n" + String.join("", keys.subList(100, 400))), "repeats rows of");
+    assertThat(replay("k\n" + keys.getFirst() + String.join("", keys(2, 300, 50)))).isEqualTo(301);
+  }
+
+  private static String every(int seconds, int from, int to) {
+    return IntStream.range(from, to).mapToObj(i -> row(i * seconds)).collect(Collectors.joining());
+  }
+
   private void where(String condition) {
     columns =
         MappingOptions.parse(

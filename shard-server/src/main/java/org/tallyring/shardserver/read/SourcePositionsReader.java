@@ -61,7 +61,8 @@ public final class SourcePositionsReader {
 
   /**
    * Updates a lock, also of a namespace that its import will create. If the first range does not
-   * respond, as one of 0.10.0 may not, the lock is granted, and its renewal detects a conflict.
+   * respond, as one of 0.10.0 may not, the lock is granted, and its holder verifies it before it
+   * counts.
    */
   private CompletableFuture<GetSourcePositionsResponse> lock(GetSourcePositionsRequest request) {
     ShardFanOut.Read<GetSourcePositionsRequest, GetSourcePositionsResponse> read =

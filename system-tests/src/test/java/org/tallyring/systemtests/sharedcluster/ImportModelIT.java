@@ -28,6 +28,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,13 +58,16 @@ import org.tallyring.testkit.Tier;
  * counted. After each command, either all of its sales have counted once, or it has failed, has
  * changed nothing, and had a sale that was counted before.
  */
+@Tag(Tier.INTEGRATIONS)
 final class ImportModelIT {
 
   private static final int ROUNDS = Tier.isSoak() ? 60 : 2;
   private static final int HOURS = 48;
   private static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
   private static final List<String> KEYS = IntStream.range(0, 12).mapToObj(i -> "k" + i).toList();
-  private static final String MAPPING = "replay --key k --time t --delta n ";
+
+  /** Ends the names of the files whose times are not imported. */
+  private static final String UNTIMED = ".untimed";
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -124,6 +128,8 @@ final class ImportModelIT {
               this::rotate,
               this::filter,
               this::equalShops,
+              this::withoutTimes,
+              this::withinHistory,
               this::interrupt,
               this::undo,
               this::interruptUndo,
@@ -181,15 +187,37 @@ final class ImportModelIT {
   private void equalShops() throws IOException {
     List<Sale> first = hours(sales("shop-" + files));
     String name = "twin-" + files;
-    List<Sale> second =
-        first.stream()
-            .map(sale ->
-                new Sale(name, sale.id, sale.hour, sale.time, sale.key, sale.units, sale.status))
-            .toList();
+    List<Sale> second = inShop(first, name);
     assertThat(run(new Command(write(first, 0), first), /* isKept= */ false)).isTrue();
     String file = write(second, random.nextInt(4));
     assertFails(file, "--source");
     assertThat(run(new Command(file + " --source " + name, second), /* isKept= */ false)).isTrue();
+  }
+
+  /** A file without times is followed by a copy, an overlapping download, or another day's. */
+  private void withoutTimes() throws IOException {
+    List<Sale> sales = sales("shop-" + files);
+    List<Sale> first = sales.subList(0, sales.size() / 2);
+    assertThat(run(new Command(untimed(first, 0), first), /* isKept= */ true)).isTrue();
+    assertFails(untimed(first, 1 + random.nextInt(3)), "has the rows of");
+    assertFails(untimed(sales.subList(1 + random.nextInt(10), sales.size()), 2), "overlaps");
+    List<Sale> nextDay = inShop(sales, "day-" + files);
+    String file = untimed(nextDay, 0);
+    assertFails(file, "--at");
+    String date = " --at " + START.minus(Duration.ofDays(files));
+    assertThat(run(new Command(file + date, nextDay), /* isKept= */ true)).isTrue();
+  }
+
+  /** The periods of a long import are longer than an excerpt, or than a file of late sales. */
+  private void withinHistory() throws IOException {
+    List<Sale> sales = sales("shop-" + files, 10 * HOURS);
+    List<Sale> early = select(sales, sale -> sale.id % 2 == 0);
+    String file = write(early, random.nextInt(4));
+    assertThat(run(new Command(file, early), /* isKept= */ true)).isTrue();
+    int from = random.nextInt(early.size() - 2);
+    assertFails(write(early.subList(from, from + 2), random.nextInt(4)), file);
+    List<Sale> late = List.of(sales.get(2 * from + 1));
+    assertThat(run(new Command(write(late, 0), late), /* isKept= */ true)).isTrue();
   }
 
   private void interrupt() throws IOException {
@@ -198,7 +226,7 @@ final class ImportModelIT {
     // The reader inspects this much before it counts, and would notice the damage.
     byte[] bytes = gzip(csv(sales).replace("\n", "," + "x".repeat(2_000) + "\n"));
     Files.write(file, Arrays.copyOf(bytes, bytes.length * 3 / 4));
-    Tally.Outcome outcome = tenant.attempt(MAPPING + file);
+    Tally.Outcome outcome = replay(file.toString());
     assertThat(outcome.exitCode()).as(outcome.stderr()).isEqualTo(1);
     assertThat(counts()).isNotEqualTo(expected());
     Files.write(file, bytes);
@@ -213,7 +241,7 @@ final class ImportModelIT {
 
   private void undo(Command command) {
     history.add(command.arguments + " --undo");
-    tenant.run(MAPPING + command.arguments + " --undo");
+    replay(command.arguments + " --undo").assertSuccess();
     imported.remove(command.arguments);
     command.sales.forEach(counted::remove);
     assertCounts();
@@ -271,8 +299,8 @@ final class ImportModelIT {
                 whole.arguments + " --start " + START.plus(Duration.ofHours(hour)),
                 select(sales, sale -> sale.hour >= hour));
     history.add(whole.arguments + " & " + other.arguments);
-    var concurrent = CompletableFuture.supplyAsync(() -> tenant.attempt(MAPPING + other.arguments));
-    boolean hasWhole = tenant.attempt(MAPPING + whole.arguments).exitCode() == 0;
+    var concurrent = CompletableFuture.supplyAsync(() -> replay(other.arguments));
+    boolean hasWhole = replay(whole.arguments).exitCode() == 0;
     boolean hasOther = concurrent.join().exitCode() == 0;
 
     assertThat(hour == 0 ? hasWhole && hasOther : hasWhole != hasOther).as("%s", history).isTrue();
@@ -282,7 +310,7 @@ final class ImportModelIT {
 
   /** Returns whether the command has succeeded. */
   private boolean run(Command command, boolean isKept) {
-    Tally.Outcome outcome = tenant.attempt(MAPPING + command.arguments);
+    Tally.Outcome outcome = replay(command.arguments);
     history.add(command.arguments + ": " + outcome.lastLine() + outcome.stderr());
     if (outcome.exitCode() == 0) {
       if (counted.addAll(command.sales) && isKept) {
@@ -296,8 +324,13 @@ final class ImportModelIT {
     return outcome.exitCode() == 0;
   }
 
+  private Tally.Outcome replay(String arguments) {
+    String time = arguments.contains(UNTIMED) ? "" : "--time t ";
+    return tenant.attempt("replay --key k --delta n " + time + arguments);
+  }
+
   private void assertFails(String arguments, String message) {
-    Tally.Outcome outcome = tenant.attempt(MAPPING + arguments);
+    Tally.Outcome outcome = replay(arguments);
     assertThat(outcome.exitCode()).as("%s", history).isEqualTo(1);
     assertThat(outcome.stderr()).contains(message, "Nothing was counted");
     assertCounts();
@@ -320,8 +353,12 @@ final class ImportModelIT {
 
   /** The sales of a shop, in the order of their times. */
   private List<Sale> sales(String shop) {
+    return sales(shop, HOURS);
+  }
+
+  private List<Sale> sales(String shop, int hours) {
     List<Sale> sales = new ArrayList<>();
-    for (int hour = 0; hour < HOURS; hour++) {
+    for (int hour = 0; hour < hours; hour++) {
       for (int second : random.ints(1 + random.nextInt(6), 0, 3_600).sorted().toArray()) {
         sales.add(
             new Sale(
@@ -335,6 +372,14 @@ final class ImportModelIT {
       }
     }
     return sales;
+  }
+
+  /** Other sales that have equal rows. */
+  private static List<Sale> inShop(List<Sale> sales, String shop) {
+    return sales.stream()
+        .map(sale ->
+            new Sale(shop, sale.id, sale.hour, sale.time, sale.key, sale.units, sale.status))
+        .toList();
   }
 
   private List<Sale> hours(List<Sale> sales) {
@@ -369,6 +414,11 @@ final class ImportModelIT {
                   .collect(joining());
         };
     return Files.writeString(directory.resolve(files++ + ".txt"), text).toString();
+  }
+
+  private String untimed(List<Sale> sales, int layout) throws IOException {
+    String file = write(sales, layout);
+    return Files.move(Path.of(file), Path.of(file + UNTIMED)).toString();
   }
 
   private static String csv(List<Sale> sales) {
