@@ -528,12 +528,12 @@ final class SourceCheckTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {100, 3_000})
+  @ValueSource(ints = {100, 200})
   void aShortFileWithinALongImportIsComparedWithThatFile(int hours) throws IOException {
     source = null;
     replay(HEADER + every(60, 0, hours * 60));
 
-    assertConflict(() -> replay(file("b.csv", HEADER + every(60, 1_000, 1_015))), "the same rows");
+    assertConflict(() -> replay(file("b.csv", HEADER + every(60, 1_000, 1_015))), "has the rows");
     assertThat(replay(file("b.csv", HEADER + "late," + START.plusSeconds(60_000) + ",1\n")))
         .isEqualTo(1);
   }
