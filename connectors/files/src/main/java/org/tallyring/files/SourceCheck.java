@@ -439,12 +439,9 @@ final class SourceCheck {
     }
     RowComparison exact = new RowComparison(rows.survey, isWholeFile, isLog, reread, rows.reread);
     for (FileImport other : rivals) {
-      if (reread.containsKey(other)) {
-        require(
-            rows,
-            own,
-            other,
-            exact.repetition(other, input.hasPathOf(other), mayAdjoin.test(other)));
+      if (reread.containsKey(other)
+          && exact.repetition(other, input.hasPathOf(other), mayAdjoin.test(other)) != null) {
+        require(rows, own, other, "overlaps %s, which has the same rows at the same times");
       }
     }
   }

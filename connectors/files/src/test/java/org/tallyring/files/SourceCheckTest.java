@@ -533,7 +533,7 @@ final class SourceCheckTest {
     source = null;
     replay(HEADER + every(60, 0, hours * 60));
 
-    assertConflict(() -> replay(file("b.csv", HEADER + every(60, 1_000, 1_015))), "has the rows");
+    assertConflict(() -> replay(file("b.csv", HEADER + every(60, 1_000, 1_015))), "overlaps");
     assertThat(replay(file("b.csv", HEADER + "late," + START.plusSeconds(60_000) + ",1\n")))
         .isEqualTo(1);
   }
