@@ -134,9 +134,9 @@ class SourcePositionsTest {
 
   @Test
   void importsCountTowardsTheLimitOfPartsInAFormatThatDoesNotExpireThem() {
+    engine = new RangeEngine(0, HistoryFiles.NONE, StorageFormat.OLDEST_WRITTEN);
     for (int part = 0; part < SourcePositions.MAX_PARTS; part++) {
-      Batches batch = Batches.batch().row("a", 1).readFrom("files", ImportParts.PREFIX + part, 0);
-      engine.apply(batch.entry().toBuilder().setStorageFormat(10).build());
+      apply(Batches.batch().row("a", 1).readFrom("files", ImportParts.PREFIX + part, 0));
     }
 
     assertThat(violation("files", ImportParts.PREFIX + "more")).contains("at most 10000");
