@@ -86,6 +86,12 @@ class AllOperationsModelTest {
     new Run(-106978).run();
   }
 
+  /** Redefines the namespace while a key has only attributes, and then sends it an old row. */
+  @Example
+  void aDefinitionDoesNotPostponeTheExpiryOfAKeyWithAttributes() {
+    new Run(4248470).run();
+  }
+
   private static final class Run {
     private final Random random;
     private final ViewChecks views;
@@ -599,6 +605,11 @@ class AllOperationsModelTest {
           definition.clearKeyTtlMillis();
         } else {
           if (!definition.hasKeyTtlMillis()) {
+            // A key exists without counts if it has had attributes.
+            IntStream.range(0, KEYS)
+                .mapToObj(i -> "k" + i)
+                .filter(cluster::holds)
+                .forEach(key -> model.activeDays.putIfAbsent(key, now / DAY));
             model.markAllActive(now);
           }
           definition.setKeyTtlMillis(pick(List.of(DAY, 3 * DAY, 20 * DAY)));

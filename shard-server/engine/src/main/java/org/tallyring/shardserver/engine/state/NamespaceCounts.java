@@ -191,7 +191,11 @@ public final class NamespaceCounts {
     trackActivity(today);
     retention.retire();
     metricTable.redefine(previous, events);
-    if (activity != null && history.has(Feature.COMPLETE_SWAPS)) {
+    // A key with only attributes has no activity, and must not get any from a definition.
+    boolean mayHaveUntrackedCounts =
+        attributes == null
+            || previous.getMetricsList().stream().anyMatch(MetricDefinition::hasHeavyHitters);
+    if (activity != null && history.has(Feature.COMPLETE_SWAPS) && mayHaveUntrackedCounts) {
       // A swap from heavy hitters gives slots to keys whose activity was not tracked.
       activity.noteUntracked(keys, today);
     }
