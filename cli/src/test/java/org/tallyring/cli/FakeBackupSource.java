@@ -41,6 +41,12 @@ public final class FakeBackupSource implements AutoCloseable {
   /** Namespaces that are listed, and then deleted. */
   volatile List<NamespaceDefinition> deleted = List.of();
 
+  /** The attributes that the default namespace declares. */
+  volatile List<String> attributes = List.of();
+
+  /** The range's state, if it has any. */
+  volatile ByteString state = ByteString.EMPTY;
+
   private final Server server;
 
   public FakeBackupSource() throws IOException {
@@ -80,7 +86,10 @@ public final class FakeBackupSource implements AutoCloseable {
           ListNamespacesResponse.newBuilder()
               .addAllNamespaces(deleted)
               .addNamespaces(
-                  NamespaceDefinition.newBuilder().setName("default").setUid(cluster.defaultUid()))
+                  NamespaceDefinition.newBuilder()
+                      .setName("default")
+                      .setUid(cluster.defaultUid())
+                      .addAllAttributes(attributes))
               .build());
       call.onCompleted();
     }
@@ -110,6 +119,9 @@ public final class FakeBackupSource implements AutoCloseable {
       HistoryFile file =
           HistoryFile.newBuilder().setId(7).setToken(cluster.token()).setBytes(data.size()).build();
       call.onNext(BackUpRangeResponse.newBuilder().setKeys(3).build());
+      if (!state.isEmpty()) {
+        call.onNext(BackUpRangeResponse.newBuilder().setState(state).build());
+      }
       call.onNext(BackUpRangeResponse.newBuilder().setFile(file).build());
       if (!request.getKnownFilesList().contains(file)) {
         filesSent.incrementAndGet();

@@ -2,6 +2,7 @@ package org.tallyring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.cli.FakeBackupSource.Cluster;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.internal.v1.BackupManifest;
+import org.tallyring.proto.internal.v1.SnapshotHead;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.storage.DirectoryStore;
 
@@ -90,6 +94,26 @@ final class IncrementalBackupTest {
     assertThat(column(0, "backup --incremental --server " + source.address() + " --to"))
         .containsExactly("default");
     assertThat(intactBackups()).hasSize(1);
+  }
+
+  /** A shard of 0.10.0 stores a declaration of attributes in a cluster of format 10. */
+  @Test
+  void aBackupHasTheStorageFormatOfItsRanges() throws IOException {
+    source.attributes = List.of("category");
+    for (int format : List.of(10, 11)) {
+      ByteString.Output head = ByteString.newOutput();
+      SnapshotPiece.newBuilder()
+          .setHead(SnapshotHead.newBuilder().setFormat(format))
+          .build()
+          .writeDelimitedTo(head);
+      source.state = head.toByteString();
+
+      byte[] stored = Files.readAllBytes(directory.resolve("backups/" + backUp(A)));
+
+      // The manifest follows its SHA-256.
+      BackupManifest manifest = BackupManifest.parseFrom(ByteString.copyFrom(stored).substring(32));
+      assertThat(manifest.getStorageFormat()).isEqualTo(format);
+    }
   }
 
   @Test

@@ -136,14 +136,11 @@ final class IncrementalBackup {
                     .addAllWebhooks(secrets.apply(batch.get(i)))
                     .build());
     manifest.addAllNamespaces(List.of(namespaces));
-    manifest.setStorageFormat(
-        batch.stream()
-            .mapToInt(StorageFormat::ofBackup)
-            .reduce(manifest.getStorageFormat(), Math::max));
     for (RangeCopy range : ranges) {
       for (RangeDownload.Result part : range.parts) {
         part.files().forEach(file -> used.put(file.getFile().getId(), file));
         manifest.setAbsoluteSum(Math.max(manifest.getAbsoluteSum(), part.absoluteSum()));
+        manifest.setStorageFormat(Math.max(manifest.getStorageFormat(), part.storageFormat()));
       }
     }
   }

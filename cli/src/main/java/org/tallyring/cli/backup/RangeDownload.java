@@ -31,6 +31,7 @@ final class RangeDownload {
   private ByteString buffer = ByteString.EMPTY;
   private ByteString smallState = ByteString.EMPTY;
   private long absoluteSum;
+  private int storageFormat;
 
   /** The file being received; null during the state. */
   private @Nullable HistoryFile file;
@@ -41,7 +42,11 @@ final class RangeDownload {
    * @param smallState the state, if it is too small for a block of its own
    */
   record Result(
-      BackedUpRange range, ByteString smallState, List<BackedUpFile> files, long absoluteSum) {}
+      BackedUpRange range,
+      ByteString smallState,
+      List<BackedUpFile> files,
+      long absoluteSum,
+      int storageFormat) {}
 
   /**
    * Starts a download.
@@ -71,13 +76,14 @@ final class RangeDownload {
 
   Result finish() throws IOException {
     endPart();
-    return new Result(range.build(), smallState, files, absoluteSum);
+    return new Result(range.build(), smallState, files, absoluteSum, storageFormat);
   }
 
   private void appendState(ByteString chunk) throws IOException {
     if (buffer.isEmpty() && stored.isEmpty()) {
       SavedRange first = SavedRange.parse(chunk);
       absoluteSum = first.head().getAbsoluteSum();
+      storageFormat = first.head().getFormat();
       append(first.withoutTotals());
     } else {
       append(chunk);

@@ -21,6 +21,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.SetAttributesRequest;
 import org.tallyring.proto.v1.SetAttributesResponse;
+import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.namespace.AttributeChecks;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.topology.hash.KeyHash;
@@ -38,6 +40,7 @@ public final class AttributeWrites {
 
   private final RangeTable table;
   private final NamespaceDirectory namespaces;
+  private final ClusterWatch watch;
   private final OwnerCalls owners;
   private final Executor executor;
 
@@ -47,9 +50,14 @@ public final class AttributeWrites {
    * @param executor must provide a thread per call
    */
   public AttributeWrites(
-      RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners, Executor executor) {
+      RangeTable table,
+      NamespaceDirectory namespaces,
+      ClusterWatch watch,
+      OwnerCalls owners,
+      Executor executor) {
     this.table = table;
     this.namespaces = namespaces;
+    this.watch = watch;
     this.owners = owners;
     this.executor = executor;
   }
@@ -86,6 +94,8 @@ public final class AttributeWrites {
   }
 
   private SetAttributesResponse write(SetAttributesRequest request, NamespaceDefinition namespace) {
+    // A shard of 0.10.0 stores a declaration, as an unknown field, in any format.
+    AttributeChecks.requireFormat(namespace.getAttributesList(), watch.view());
     SetAttributesResponse.Builder response = SetAttributesResponse.newBuilder();
     KeyHash hash = new KeyHash(namespace.getName());
     Map<Integer, List<Integer>> rowsByRange = new HashMap<>();

@@ -201,7 +201,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
             counts,
             series,
             positions,
-            new AttributeWrites(table, namespaces, owners, snapshotCalls),
+            new AttributeWrites(table, namespaces, watch, owners, snapshotCalls),
             executor);
     DirectMethods reads =
         DirectMethods.NONE

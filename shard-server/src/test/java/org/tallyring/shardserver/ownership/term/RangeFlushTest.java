@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
+import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
 import org.tallyring.proto.internal.v1.SnapshotReference;
+import org.tallyring.proto.v1.AttributeValue;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -72,6 +75,40 @@ final class RangeFlushTest {
     sendEvents(range, 2, 2);
     harness.journals.allowFormat(StorageFormat.OLDEST_WRITTEN);
 
+    assertThat(harness.<Integer>ask(harness.open(), engine -> engine.history().format()))
+        .isEqualTo(StorageFormat.LATEST);
+  }
+
+  /** A shard of 0.10.0 stores a definition with attributes in any format. */
+  @Test
+  void aRangeJournalsNoAttributesUntilTheClusterSwitches() {
+    SetRangeAttributesRequest.Builder request =
+        SetRangeAttributesRequest.newBuilder()
+            .setNamespace(RangeHarness.NAMESPACE.toBuilder().setRevision(1).addAttributes("color"));
+    request
+        .addUpdatesBuilder()
+        .setKey(ByteString.copyFromUtf8("lamp"))
+        .putAttributes("color", AttributeValue.newBuilder().addValues("red").build());
+    harness.journals.allowFormat(StorageFormat.OLDEST_WRITTEN);
+    RangeHandle range = harness.open();
+    harness.submit(range, 0, event(1), request.getNamespace());
+    harness.settle();
+    int entries = harness.entries();
+
+    var early = range.setAttributes(request.build());
+    harness.settle();
+
+    assertThat(early).isCompletedWithValue(null);
+    assertThat(harness.entries()).isEqualTo(entries);
+    assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
+        .isEqualTo(StorageFormat.OLDEST_WRITTEN);
+
+    harness.journals.allowFormat(StorageFormat.LATEST);
+    var retried = range.setAttributes(request.build());
+    harness.settle();
+
+    assertThat(retried)
+        .isCompletedWithValue(SetAttributesResponse.newBuilder().setApplied(1).build());
     assertThat(harness.<Integer>ask(harness.open(), engine -> engine.history().format()))
         .isEqualTo(StorageFormat.LATEST);
   }
