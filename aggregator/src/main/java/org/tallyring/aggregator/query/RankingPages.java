@@ -26,6 +26,7 @@ import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.TopValues;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.query.scan.ScanLimits;
 
 /**
@@ -54,10 +55,11 @@ record RankingPages(QueryPlan plan, QueryScans scans, PageCursor cursor) {
     if (time.scan().getRankKeys()) {
       int k = OmittedTies.rowsToRead(plan);
       // A long ranking contains every shorter one, so few sizes need to be cached.
+      // The filtered rankings of one view are many, and each is cheap.
       request
           .getRowsBuilder()
           .setK(
-              !plan.isOneRanking()
+              !plan.isOneRanking() || Scan.filtersMaintainable(time.scan())
                   ? k
                   : k <= 10 ? 10 : k <= 100 ? 100 : Math.max(k, Limits.RANKED_KEYS));
     }

@@ -1,7 +1,5 @@
 package org.tallyring.proto.namespace;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +26,8 @@ public final class AttributeRules {
   /** The maximum number of updates in a request. */
   public static final int MAX_UPDATES = 10_000;
 
-  private static final char SEPARATOR = '/';
+  /** Separates the levels of a path. */
+  public static final char SEPARATOR = '/';
 
   private AttributeRules() {}
 
@@ -108,10 +107,5 @@ public final class AttributeRules {
   public static String firstLevels(String value, int levels) {
     List<String> paths = withAncestors(value);
     return paths.get(Math.max(0, paths.size() - levels));
-  }
-
-  /** The bytes with which exactly the paths below a value start. */
-  public static byte[] prefixBelow(String value) {
-    return (value + SEPARATOR).getBytes(UTF_8);
   }
 }

@@ -1,9 +1,9 @@
 package org.tallyring.query.scan;
 
+import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,7 @@ public final class AttributeFilters implements IntPredicate {
     for (Filter filter : filters) {
       AttributeColumn column = attributes.column(filter.getName());
       boolean wanted = filter.getOperator() != Filter.Operator.OPERATOR_NOT_IN;
-      boolean namesNone = filter.getValuesList().stream().anyMatch(LabelRules::isNone);
+      boolean namesNone = Iterables.any(filter.getValuesList(), LabelRules::isNone);
       if (column == null) {
         rejectsAll |= namesNone != wanted;
         continue;
@@ -72,11 +72,24 @@ public final class AttributeFilters implements IntPredicate {
     if (rejectsAll) {
       return new int[0];
     }
-    return matches.stream()
-        .filter(Match::isIndexed)
-        .min(Comparator.comparingDouble(Match::share))
-        .map(narrowest -> narrowest.column.slotsOf(narrowest.ids, maxLookups(keys)))
-        .map(candidates -> Arrays.stream(candidates).filter(this).toArray())
-        .orElse(null);
+    // No streams, because every query of a category does this in every range.
+    Match narrowest = null;
+    for (Match match : matches) {
+      if (match.isIndexed() && (narrowest == null || match.share() < narrowest.share())) {
+        narrowest = match;
+      }
+    }
+    int[] slots =
+        narrowest == null ? null : narrowest.column.slotsOf(narrowest.ids, maxLookups(keys));
+    if (slots == null) {
+      return null;
+    }
+    int passing = 0;
+    for (int slot : slots) {
+      if (test(slot)) {
+        slots[passing++] = slot;
+      }
+    }
+    return Arrays.copyOf(slots, passing);
   }
 }

@@ -1,7 +1,6 @@
 package org.tallyring.query.scan;
 
 import java.util.Collection;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The attributes of the keys of one namespace in one range, at one moment. Thread-safe. */
@@ -22,10 +21,11 @@ public interface RangeAttributes {
 
   /** The sum of the revisions of some attributes. */
   default long revision(Collection<String> names) {
-    return names.stream()
-        .map(this::column)
-        .filter(Objects::nonNull)
-        .mapToLong(AttributeColumn::revision)
-        .sum();
+    long sum = 0;
+    for (String name : names) {
+      AttributeColumn column = column(name);
+      sum += column == null ? 0 : column.revision();
+    }
+    return sum;
   }
 }

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.proto.criterion.AttributeGrouping;
@@ -23,7 +23,6 @@ import org.tallyring.proto.internal.v1.Condition;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
-import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
@@ -41,6 +40,7 @@ public final class Scan {
   private final List<Map<BucketSet, BucketSet>> sliceBaselines = new ArrayList<>();
 
   private final Map<String, List<Interval>> bounds = new LinkedHashMap<>();
+  private final Set<String> attributes = new HashSet<>();
 
   /** Sorted. Lazy, because a read of a fresh view does not need it. */
   private final Supplier<List<byte[]>> excluded;
@@ -54,6 +54,8 @@ public final class Scan {
                 .map(ByteString::toByteArray)
                 .sorted(Arrays::compareUnsigned)
                 .toList());
+    plan.getAttributeFiltersList().forEach(filter -> attributes.add(filter.getName()));
+    plan.getByAttributesList().forEach(by -> attributes.add(AttributeGrouping.parse(by).name()));
     period = BucketSet.of(plan.getPeriod(), calendar);
     slices = plan.getSlicesList().stream().map(slice -> BucketSet.of(slice, calendar)).toList();
     baselines =
@@ -149,10 +151,7 @@ public final class Scan {
 
   /** The attributes that it filters or groups by. */
   Set<String> attributes() {
-    return Stream.concat(
-            plan.getAttributeFiltersList().stream().map(Filter::getName),
-            plan.getByAttributesList().stream().map(by -> AttributeGrouping.parse(by).name()))
-        .collect(Collectors.toSet());
+    return attributes;
   }
 
   /** Whether the labelled counts of a metric are read. */

@@ -2,6 +2,7 @@ package org.tallyring.query.scan;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.ObjectArrays;
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -21,6 +22,9 @@ import org.tallyring.proto.internal.v1.WithinProbes;
 final class WithinPositions {
   /** The keys under one value. */
   private static final class Subtree {
+    /** The indexes of the probes in the request, in rank order. */
+    final int[] indexes;
+
     final KeyRow[] probes;
     final long[] values;
     final byte[][] keys;
@@ -28,7 +32,12 @@ final class WithinPositions {
     /** By the first probe that they rank before; the last element has those after all probes. */
     final long[] rows;
 
-    Subtree(List<KeyRow> ranked) {
+    /** In a pass in rank order, the first probe that it has not reached. */
+    int next;
+
+    Subtree(List<Integer> indexes, WithinProbes request) {
+      List<KeyRow> ranked = Lists.transform(indexes, request::getRows);
+      this.indexes = Ints.toArray(indexes);
       probes = ranked.toArray(KeyRow[]::new);
       values = ranked.stream().mapToLong(KeyRow::getValue).toArray();
       keys = ranked.stream().map(probe -> probe.getKey().toByteArray()).toArray(byte[][]::new);
@@ -51,7 +60,7 @@ final class WithinPositions {
     subtreesById = new Subtree[column.idLimit()][];
     BitSet under = new BitSet();
     for (WithinProbes.Value value : request.getValuesList()) {
-      Subtree subtree = new Subtree(Lists.transform(value.getRowsList(), request::getRows));
+      Subtree subtree = new Subtree(value.getRowsList(), request);
       subtrees.add(subtree);
       under.clear();
       column.findIds(value.getValue(), /* subtree= */ true, under);
@@ -78,9 +87,9 @@ final class WithinPositions {
         .forEach(probedSlots::set);
     int[] few = column.slotsOf(ids, AttributeFilters.maxLookups(keys.size()));
     if (few == null) {
-      ranking.forEachSigned(this::count);
+      ranking.forEachSigned(this::countInRankOrder);
     } else {
-      count(ranking.rowsOf(few), 1);
+      count(ranking.rowsOf(few));
     }
     List<ScanGroup> groups = new ArrayList<>();
     for (Subtree subtree : subtrees) {
@@ -103,12 +112,36 @@ final class WithinPositions {
         : keys.slotOf(probe.getKey());
   }
 
-  private void count(RankedRows rows, int sign) {
+  private void count(RankedRows rows) {
     for (int row = 0; row < rows.size(); row++) {
       Subtree[] above = subtreesById[column.idOf(rows.slots[row])];
       if (above != null && !probedSlots.get(rows.slots[row])) {
         for (Subtree subtree : above) {
-          subtree.rows[firstProbeAfter(rows, row, subtree)] += sign;
+          subtree.rows[firstProbeAfter(rows, row, subtree)]++;
+        }
+      }
+    }
+  }
+
+  /**
+   * As {@link #count}, for many rows. Most of them are tied with some probe, and their order, which
+   * the overall ranks have built, saves comparing their keys.
+   */
+  private void countInRankOrder(RankedRows rows, int sign) {
+    int[] order = rows.sort();
+    int[] before =
+        request.getRowsList().stream().mapToInt(row -> rows.countBefore(row, equalTies)).toArray();
+    subtrees.forEach(subtree -> subtree.next = 0);
+    for (int at = 0; at < order.length; at++) {
+      int slot = rows.slots[order[at]];
+      Subtree[] above = subtreesById[column.idOf(slot)];
+      if (above != null && !probedSlots.get(slot)) {
+        for (Subtree subtree : above) {
+          while (subtree.next < subtree.indexes.length
+              && before[subtree.indexes[subtree.next]] <= at) {
+            subtree.next++;
+          }
+          subtree.rows[subtree.next] += sign;
         }
       }
     }

@@ -16,6 +16,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -80,6 +81,9 @@ final class ScanRun {
   /** A probe without neighbors is only a binary search. */
   private static final int MAX_INLINE_PROBES = Rounds.MAX_CALLS;
 
+  /** Passing each range to the pool alone would cost more than selecting a category from it. */
+  private static final Duration TURN = Duration.ofMillis(1);
+
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
   private final RangeScans shard;
@@ -103,6 +107,10 @@ final class ScanRun {
   private final AtomicLong cpuNanos = new AtomicLong();
   private final AtomicInteger scanned = new AtomicInteger();
   private final Queue<Supplier<CompletableFuture<?>>> pending = new ConcurrentLinkedQueue<>();
+
+  /** The work that needs no writer. Each task of the pool does it for one {@link #TURN}. */
+  private final Queue<Runnable> selections = new ConcurrentLinkedQueue<>();
+
   private volatile boolean hasStarted;
 
   ScanRun(
@@ -145,8 +153,7 @@ final class ScanRun {
           .forEach(this::plan);
       for (ScanResponse groups : shard.views.pinnedGroups(uid, request.getPinId(), now)) {
         if (groups.getRangesList().stream().allMatch(range -> isWanted.test(range.getRangeId()))) {
-          pending.add(
-              () -> CompletableFuture.runAsync(() -> timed(() -> deliver(groups)), this::onPool));
+          selections.add(() -> deliver(groups));
         }
       }
     } else if (request.getRowOnly()) {
@@ -160,16 +167,23 @@ final class ScanRun {
       }
     }
     workNanos.addAndGet(System.nanoTime() - startNanos);
-    CompletableFuture<?>[] lanes =
-        new CompletableFuture<?>[Math.min(pending.size(), RangeScans.THREADS)];
-    if (lanes.length > 0) {
+    if (!pending.isEmpty() || !selections.isEmpty()) {
       admit();
     }
-    Arrays.setAll(lanes, lane -> next());
-    return CompletableFuture.allOf(lanes)
+    // Most selections end within one turn, for which waking more threads would not pay off.
+    return (pending.isEmpty() && !selections.isEmpty()
+            ? selectOnPool().thenCompose(done -> inLanes())
+            : inLanes())
         .whenComplete((done, failure) -> account())
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(classified(failure)))
         .thenApply(done -> finish());
+  }
+
+  private CompletableFuture<Void> inLanes() {
+    CompletableFuture<?>[] lanes =
+        new CompletableFuture<?>[Math.min(pending.size() + selections.size(), RangeScans.THREADS)];
+    Arrays.setAll(lanes, lane -> next());
+    return CompletableFuture.allOf(lanes);
   }
 
   /** A scan that mostly waited, for a range, a bookie or a thread, may succeed on a retry. */
@@ -233,7 +247,7 @@ final class ScanRun {
   private void plan(RangeHandle range, Views.@Nullable View view, long now) {
     Views.Part part = view == null ? null : reusable(range, view);
     if (part != null && part.isFresh(now) && filtersView()) {
-      pending.add(() -> filterOnPool(part.moment()));
+      selections.add(() -> selectFiltered(part.moment()));
     } else if (part != null && part.isFresh(now)) {
       plan(part.moment());
     } else if (view != null) {
@@ -252,7 +266,7 @@ final class ScanRun {
         && rows.getK() + rows.getProbesCount() * 2L * rows.getNeighbors() <= MAX_INLINE_ROWS) {
       select(moment);
     } else {
-      pending.add(() -> selectOnPool(moment));
+      selections.add(() -> select(moment));
     }
   }
 
@@ -270,16 +284,24 @@ final class ScanRun {
   }
 
   private CompletableFuture<Void> next() {
-    Supplier<CompletableFuture<?>> step = pending.poll();
-    return step == null
-        ? CompletableFuture.completedFuture(null)
-        : step.get()
+    // A loop, because thousands of steps that complete at once would overflow the stack.
+    while (true) {
+      Supplier<CompletableFuture<?>> step = pending.poll();
+      if (step == null && selections.isEmpty()) {
+        return CompletableFuture.completedFuture(null);
+      }
+      CompletableFuture<?> running = step == null ? selectOnPool() : step.get();
+      if (running.state() != Future.State.SUCCESS) {
+        return running
             .whenComplete((done, failure) -> {
               if (failure != null) {
                 pending.clear();
+                selections.clear();
               }
             })
             .thenCompose(done -> next());
+      }
+    }
   }
 
   /** Concurrent requests share one refresh of a range. */
@@ -287,7 +309,8 @@ final class ScanRun {
       RangeHandle range, Views.View view, Views.@Nullable Part stale) {
     Views.Part part = reusable(range, view);
     if (part != null && !part.equals(stale)) {
-      return filterOnPool(part.moment());
+      selections.add(() -> selectFiltered(part.moment()));
+      return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Boolean> own = new CompletableFuture<>();
     CompletableFuture<Boolean> other = view.refreshes.putIfAbsent(range.rangeId(), own);
@@ -449,8 +472,18 @@ final class ScanRun {
         .build();
   }
 
-  private CompletableFuture<Void> selectOnPool(Views.Moment moment) {
-    return CompletableFuture.runAsync(() -> timed(() -> select(moment)), this::onPool);
+  private CompletableFuture<Void> selectOnPool() {
+    return CompletableFuture.runAsync(() -> timed(this::selectForOneTurn), this::onPool);
+  }
+
+  private void selectForOneTurn() {
+    long start = System.nanoTime();
+    for (Runnable next = selections.poll(); next != null; next = selections.poll()) {
+      next.run();
+      if (System.nanoTime() - start >= TURN.toNanos()) {
+        return;
+      }
+    }
   }
 
   /** Selects from a view of all keys, after the attribute filters that it lacks. */
@@ -470,10 +503,6 @@ final class ScanRun {
           .find(moment.range().getRangeId())
           .ifPresent(range -> pending.add(() -> evaluate(range, null, 1)));
     }
-  }
-
-  private CompletableFuture<Void> filterOnPool(Views.Moment moment) {
-    return CompletableFuture.runAsync(() -> timed(() -> selectFiltered(moment)), this::onPool);
   }
 
   private void select(Views.Moment moment) {

@@ -86,6 +86,17 @@ final class KeyAttributesTest {
     }
   }
 
+  /** A space and a hyphen have lower bytes than a slash. */
+  @Test
+  void aSubtreeExcludesTheValuesThatOnlyStartLikeIt() {
+    List<String> values = List.of("a", "a b", "a-b/c", "a/", "a/b", "a/b/c", "a0", "aé", "b/a");
+    set(values.size(), "category", values::get);
+
+    assertThat(keys(freeze("category under a"))).containsExactly("k0", "k3", "k4", "k5");
+    assertThat(keys(freeze("category under a-b"))).containsExactly("k2");
+    assertThat(keys(freeze("category in (a,a/b,aé,b)"))).containsExactly("k0", "k4", "k7");
+  }
+
   @Test
   void aFrozenScanKeepsItsValuesWhileTheirIdsAreReused() {
     set(100, "category", key -> key < 2 ? "old" : "other");

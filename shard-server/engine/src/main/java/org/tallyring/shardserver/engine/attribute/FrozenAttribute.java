@@ -2,12 +2,13 @@ package org.tallyring.shardserver.engine.attribute;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.ImmutableIntArray;
+import java.util.Arrays;
 import java.util.BitSet;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.v1.AttributeValue;
 import org.tallyring.query.scan.AttributeColumn;
+import org.tallyring.topology.name.KeyRules;
 
 /**
  * One attribute at one moment. It shares its pages with the writer, which copies what it changes.
@@ -52,23 +53,26 @@ public final class FrozenAttribute implements AttributeColumn {
 
   @Override
   public void findIds(String value, boolean subtree, BitSet found) {
-    byte[] itself = value.getBytes(UTF_8);
-    byte[] below = AttributeRules.prefixBelow(value);
+    byte[] wanted = value.getBytes(UTF_8);
+    // No stored value is invalid, and a zero byte would match the end of an element.
+    if (KeyRules.violation(wanted, 0, wanted.length) != null) {
+      return;
+    }
     for (int page = 0; page < values.length; page++) {
       int first = page << ValuePage.BITS;
-      values[page].find(itself, /* asPrefix= */ false, offset -> found.set(first + offset));
-      if (subtree) {
-        values[page].find(below, /* asPrefix= */ true, offset -> found.set(first + offset));
-      }
+      values[page].find(wanted, subtree, offset -> found.set(first + offset));
     }
   }
 
   @Override
   public int @Nullable [] slotsOf(BitSet wanted, int limit) {
-    int[] listed = wanted.stream().toArray();
-    IntStream.Builder slots = IntStream.builder();
+    int[] listed = new int[wanted.cardinality()];
+    for (int i = 0; i < listed.length; i++) {
+      listed[i] = wanted.nextSetBit(i == 0 ? 0 : listed[i - 1] + 1);
+    }
+    ImmutableIntArray.Builder slots = ImmutableIntArray.builder();
     int[] found = {0};
-    for (int page = 0; page < ids.length && listed.length > 0 && found[0] <= limit; page++) {
+    for (int page = 0; page < ids.length && listed.length > 0; page++) {
       int first = page << IdPage.BITS;
       ids[page].forEachWith(
           wanted,
@@ -77,8 +81,13 @@ public final class FrozenAttribute implements AttributeColumn {
             slots.add(first + offset);
             found[0]++;
           });
+      if (found[0] > limit) {
+        return null;
+      }
     }
-    return found[0] > limit ? null : slots.build().sorted().toArray();
+    int[] ascending = slots.build().toArray();
+    Arrays.sort(ascending);
+    return ascending;
   }
 
   @Override
