@@ -3,6 +3,7 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.grpc.Status.Code;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -13,6 +14,8 @@ import org.tallyring.aggregator.web.http.RequestBody;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.Routes;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.AttributeRules;
 import org.tallyring.proto.namespace.KeyDeletions;
 import org.tallyring.proto.namespace.NamespaceFields;
 import org.tallyring.proto.v1.AddLabelRequest;
@@ -20,6 +23,7 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.proto.v1.DeleteMetricRequest;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
 
 /** The routes that delete keys and metrics, add labels and update a namespace. */
@@ -108,7 +112,14 @@ record CorrectionsResource(ForwardedAdminService admin) {
             .build();
     return admin
         .call(http.call(), AdminServiceGrpc.getUpdateNamespaceMethod(), request)
-        .thenApply(response -> MetricsResource.stored(parameters, response.getNamespace()));
+        .thenApply(response -> {
+          String ignored = AttributeRules.ignored(request, response.getNamespace());
+          if (ignored != null) {
+            throw Errors.of(
+                Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_UPGRADE_REQUIRED, ignored);
+          }
+          return MetricsResource.stored(parameters, response.getNamespace());
+        });
   }
 
   /** Deletes a metric with its counts. */

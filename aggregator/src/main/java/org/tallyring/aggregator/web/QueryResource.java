@@ -111,7 +111,7 @@ final class QueryResource {
     if (elements.stream()
             .anyMatch(
                 element -> !element.isValueNode() || element.isNull() || element.asText().isEmpty())
-        || (elements.isEmpty() && (name.equals("key") || name.equals("ranks_of")))) {
+        || (elements.isEmpty() && List.of("key", "ranks_of", "counts_of").contains(name))) {
       throw Parameters.bad(
           name,
           value

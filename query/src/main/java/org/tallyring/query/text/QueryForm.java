@@ -48,11 +48,12 @@ public enum QueryForm {
   FUNNEL("steps order window last at align start end where prefix contains search except"),
   /** Any query. */
   QUERY(
-      "metric key window last at align start end where prefix contains search except filter_scope by step top include show score keys compare k order zeros ties rank_of ranks_of within levels value neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
+      "metric key window last at align start end where prefix contains search except filter_scope by step top include show score keys compare k order zeros ties rank_of ranks_of counts_of within levels value neighbors page_size page_token offset trending min_count baseline_hours expected anomalies min_score cohorts steps");
 
   /** The parameters that may be given more than once. */
   public static final ImmutableSet<String> REPEATABLE =
-      ImmutableSet.of("where", "include", "show", "by", "key", "except", "ranks_of", "steps");
+      ImmutableSet.of(
+          "where", "include", "show", "by", "key", "except", "ranks_of", "counts_of", "steps");
 
   private static final Duration DEFAULT_SERIES_LENGTH = Duration.ofDays(1);
 

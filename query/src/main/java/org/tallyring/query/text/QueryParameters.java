@@ -100,6 +100,10 @@ final class QueryParameters {
     bytes("rank_of").ifPresent(request::setRankOf);
     bytes("value").ifPresent(request::setRankOfValueBytes);
     all("ranks_of").forEach(key -> request.addRanksOf(ByteString.copyFromUtf8(key)));
+    if (!all("counts_of").isEmpty() && !all("key").isEmpty()) {
+      throw QueryErrors.conflict("counts_of", "key");
+    }
+    all("counts_of").forEach(key -> request.setEachKey(true).addKeys(ByteString.copyFromUtf8(key)));
     number("neighbors", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + RequestChecks.MAX_NEIGHBORS)
         .ifPresent(request::setNeighbors);
     if (text("page_size").equals(Optional.of(CompleteRanking.ALL))) {
