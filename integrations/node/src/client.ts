@@ -1,14 +1,15 @@
+import { type AttributesResult, type AttributeUpdates, sendUpdates } from "./attributes.js";
 import { type Batch, type Entry, MAX_SPAN } from "./batch.js";
 import { clock } from "./clock.js";
 import { Decider } from "./decider.js";
-import type { MetricOptions, NamespaceOptions } from "./definitions.js";
+import type { MetricOptions, NamespaceOptions, NamespaceUpdate } from "./definitions.js";
 import { closedError, invalid, TallyringError } from "./error.js";
 import { hasExited } from "./exit.js";
 import { FailureReporter } from "./failure-reporter.js";
 import { type IncrementOptions, type Outcome, serialize } from "./increment.js";
 import { type CallOptions, type ClientOptions, inRange, MAX_DEADLINE, MAX_TIMER } from "./options.js";
 import { general, normalize, type Route } from "./parameters.js";
-import type { Anomalies, Count, Query, QueryParameters, Ranking, Ranks, Result } from "./queries.js";
+import type { Anomalies, Count, Counts, Query, QueryParameters, Ranking, Ranks, Result } from "./queries.js";
 import type { Quota, QuotaDecision, Quotas } from "./quota.js";
 import { Recorder, type RecorderSettings } from "./recorder.js";
 import { type Fetched, SharedResults } from "./shared-results.js";
@@ -138,6 +139,18 @@ export class Client {
     return this.#decider.acquire(metric, key, options);
   }
 
+  /**
+   * Sets attributes of any number of keys, in order, and resolves when they are durable. The timeout is per request.
+   * A rejected update fails the call, and earlier requests stay applied. With `partial`, `rows` reports it instead.
+   */
+  setAttributes(
+    updates: AttributeUpdates,
+    { partial = false, ...call }: { partial?: boolean } & CallOptions = {},
+  ): Promise<AttributesResult> {
+    const path = `${this.#settings.path}/attributes${partial ? "?partial=true" : ""}`;
+    return sendUpdates(updates, (body) => this.#call({ path, body }, call) as Promise<Partial<AttributesResult>>);
+  }
+
   /** Resolves when every earlier increment is durable, or its failure has been reported. */
   flush(options: CallOptions = {}): Promise<void> {
     return wait(
@@ -177,6 +190,13 @@ export class Client {
   /** Returns a key's `count`, which includes every acknowledged increment. */
   count(metric: string, key: string, options?: QueryOptions): Promise<Result> {
     return this.#get(metric, "counts", { ...options, key });
+  }
+
+  /** Returns up to 1,000 keys in `items`, in the given order, each with its `count`. */
+  counts(metric: string, keys: readonly string[], options?: QueryOptions): Promise<Counts>;
+  async counts(metric: string, keys: readonly string[], options?: QueryOptions): Promise<Omit<Result, "items">> {
+    const none: Counts = { items: [] };
+    return keys.length === 0 ? none : this.query({ ...options, metric, counts_of: keys });
   }
 
   /** Returns a key's `rank`, with neighbors in `above` and `below`. */
@@ -239,6 +259,13 @@ export class Client {
   /** Creates a namespace. Succeeds if it exists with the same definition. */
   async createNamespace(name: string, options?: NamespaceOptions & CallOptions): Promise<void> {
     await this.#post("/v1/namespaces", ...split({ ...options, name }));
+  }
+
+  /** Changes the settings of a namespace, or declares more `attributes`. */
+  async updateNamespace(name: string, options: NamespaceUpdate & CallOptions): Promise<void> {
+    const [call, fields] = split(options);
+    const path = `/v1/namespaces/${encodeURIComponent(name)}`;
+    await this.#call({ path, method: "PATCH", body: JSON.stringify(fields) }, call);
   }
 
   /** Creates a metric in the client's namespace. Succeeds if it exists with the same definition. */

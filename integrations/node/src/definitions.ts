@@ -19,13 +19,18 @@ export interface MetricOptions {
   log2_registers?: number;
 }
 
-export interface NamespaceOptions {
-  metrics?: readonly (string | (MetricOptions & { name: string }))[];
-  time_zone?: string;
+export interface NamespaceUpdate {
+  /** The attributes of keys. Those that are already declared stay. */
+  attributes?: readonly string[];
   lateness?: string;
   retention?: string;
   event_id_horizon?: string;
   key_ttl?: string;
+}
+
+export interface NamespaceOptions extends NamespaceUpdate {
+  metrics?: readonly (string | (MetricOptions & { name: string }))[];
+  time_zone?: string;
   max_rate?: number;
   max_keys?: number;
   max_metrics?: number;

@@ -29,6 +29,12 @@ export interface QueryParameters {
   step?: "auto" | "bucket" | "minute" | Period | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
   top?: "overall";
   include?: List;
+  /** The attributes to add to each key. */
+  show?: List;
+  /** An attribute. Adds to the rank of a key its ranks within its values. */
+  within?: string;
+  /** With `within`, also ranks a key within the ancestors of its values. */
+  levels?: "all";
   score?: string;
   keys?: boolean;
   compare?: "period" | "week" | "year" | "previous";
@@ -56,11 +62,19 @@ export interface Query extends QueryParameters {
   key?: List;
   rank_of?: string;
   ranks_of?: List;
+  counts_of?: List;
   value?: string;
   trending?: boolean;
   anomalies?: boolean;
   cohorts?: boolean;
   steps?: List;
+}
+
+/** The rank of a key among the `total` ranked keys under one value of an attribute. */
+export interface Badge {
+  value: string;
+  rank: number;
+  total: number;
 }
 
 /** The values of a key or a group. Groups nest as label values, then time, then keys. */
@@ -79,6 +93,9 @@ export interface Row {
   total?: Count | number;
   score?: number;
   included?: Record<string, Count>;
+  /** The attributes in `show`. */
+  attributes?: Record<string, string | string[] | null>;
+  within?: Badge[];
   keys?: number;
   /** With `ties: "equal"`, true if `k` omits keys or label values that share the last rank. */
   ties_omitted?: boolean;
@@ -149,6 +166,11 @@ export interface Ranking extends Result {
 /** The ranks of several keys, in the order of the request. A key that is not ranked has rank 0. */
 export interface Ranks extends Omit<Result, "items"> {
   items: (Omit<Row, "id"> & { key: string; rank: number })[];
+}
+
+/** The counts of several keys, in the order of the request. */
+export interface Counts extends Omit<Result, "items"> {
+  items: (Pick<Row, "attributes" | "sampling_error"> & { key: string; count: Count | null })[];
 }
 
 /** The unusual hours or days. A drop has a negative score. */

@@ -20,7 +20,8 @@ const IDLE_TIMEOUT = 5_000;
 
 export interface Request {
   path: string;
-  /** A request with a body is a POST. */
+  /** Default: POST with a body, and GET without. */
+  method?: "PATCH";
   body?: string | undefined;
   requestId?: string;
   /** The id of the only cluster that may accept the write. */
@@ -41,6 +42,7 @@ export interface Document {
   applied?: number;
   duplicate?: number;
   in_doubt?: number;
+  stale?: number;
   counts?: unknown[];
   quotas?: unknown[];
   status?: string;
@@ -173,7 +175,7 @@ export class Transport {
 
   #attempt(
     server: URL,
-    { path, body, requestId, cluster, timeout, onSent }: Request,
+    { path, method, body, requestId, cluster, timeout, onSent }: Request,
     signal: AbortSignal,
   ): Promise<Attempt> {
     const known = this.#cluster;
@@ -182,7 +184,7 @@ export class Transport {
       const { tokenFile } = this.#credentials;
       const token = tokenFile ? readFileSync(tokenFile, "utf8") : this.#credentials.token;
       const request = (tls ? https : http).request(server, {
-        method: body === undefined ? "GET" : "POST",
+        method: method ?? (body === undefined ? "GET" : "POST"),
         path: server.pathname.replace(/\/$/, "") + path,
         headers: {
           ...(token && { authorization: `Bearer ${token.trim()}` }),
@@ -324,12 +326,12 @@ function unavailable(message: string, sent: boolean, cause?: unknown): Attempt {
   return { status: 0, document: {}, error, retryable: true, retryAfter: 0, sent };
 }
 
-/** The fields of which a successful response has at least one: of a write, a probe, a query or a definition. */
+/** The fields of which a successful response has at least one: of a write, a probe, or any other call. */
 function proofOf(path: string, requestId: string | undefined): (keyof Document)[] {
   if (requestId !== undefined) {
     return ["applied"];
   }
-  return path === PROBE.path ? ["status", "ranges_total"] : ["ranges_total", "metrics"];
+  return path === PROBE.path ? ["status", "ranges_total"] : ["ranges_total", "metrics", "stale"];
 }
 
 function interpret(server: URL, response: http.IncomingMessage, text: string, proof: (keyof Document)[]): Attempt {
@@ -352,12 +354,14 @@ function interpret(server: URL, response: http.IncomingMessage, text: string, pr
   const recognized = document?.applied !== undefined || /^[A-Z][A-Z_]*$/.test(String(document?.reason));
   const own = recognized && status <= 507 ? document : undefined;
   const { code, reason = `HTTP_${status}`, message = `${server.host} returned HTTP ${status}` } = own ?? {};
+  // Any server error of a proxy is transient, such as a CDN's 522.
+  const transient = [408, 429, 500, 502, 503, 504].includes(status) || (own ? code === "ABORTED" : status >= 500);
   return {
     status,
     document: own ?? {},
     error: new TallyringError(reason, message),
-    // Any server error of a proxy is transient, such as a CDN's 522.
-    retryable: [408, 429, 500, 502, 503, 504].includes(status) || (own ? code === "ABORTED" : status >= 500),
+    // The outcomes of attribute updates are final.
+    retryable: transient && own?.stale === undefined,
     retryAfter: Math.min(Number(response.headers["retry-after"]) * 1_000 || 0, 3_600_000),
     sent: true,
     gauges,

@@ -1,5 +1,5 @@
 // `check` compiles and runs this file against the installed tarball.
-import { Client, type Count, type Outcome, type QuotaResult, TallyringError } from "tallyring";
+import { type Badge, Client, type Count, type Outcome, type QuotaResult, TallyringError } from "tallyring";
 
 const client = new Client({ servers: ["127.0.0.1:7070"] });
 await client.close();
@@ -11,6 +11,13 @@ export async function topCounts(): Promise<Count[]> {
   (await client.topK("clicks", { by: "country" })).items.at(0);
   const { items } = await client.topK("clicks", { k: 3, signal: AbortSignal.timeout(1_000) });
   return items.map((item) => item.count);
+}
+
+export async function badges(): Promise<Badge[] | undefined> {
+  await client.setAttributes([{ key: "lamp", attributes: { tags: ["new"], seller: null }, version: 1n }]);
+  // @ts-expect-error: an update needs its attributes
+  await client.setAttributes({ key: "lamp" });
+  return (await client.ranks("sold", ["lamp"], { within: "category", levels: "all" })).items[0]?.within;
 }
 
 export const exempt: QuotaResult = { allowed: true };

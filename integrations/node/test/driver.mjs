@@ -51,6 +51,29 @@ async function connect(address, key) {
   print("connected", key);
 }
 
+async function catalog() {
+  await client.updateNamespace(namespace, { attributes: ["category", "in_stock"] });
+  const { applied, stale } = await client.setAttributes([
+    { key: "lamp", attributes: { category: "home/a,b", in_stock: true }, version: 2n },
+    { key: "lamp", attributes: { category: "toys" }, version: 1 },
+    { key: "desk", attributes: { category: ["home", "sale"], in_stock: true } },
+    { key: "mug", attributes: { category: "home", in_stock: true } },
+    { key: "mug", attributes: { in_stock: null } },
+  ]);
+  print("set", applied, stale);
+  await client
+    .setAttributes({ key: "mug", attributes: { color: "red" } })
+    .catch((error) => printFailure("color", error));
+  const page = await client.topK("clicks", { where: ["in_stock=true", "category under home"], show: "category" });
+  page.items.forEach(({ id, attributes }) => print("page", id, ...[attributes.category].flat()));
+  const groups = await client.topK("clicks", { by: "category:1" });
+  groups.rows.forEach(({ value, count }) => print("group", value, count));
+  const ranks = await client.ranks("clicks", ["lamp"], { within: "category", levels: "all" });
+  ranks.items[0].within.forEach(({ value, rank, total }) => print("badge", value, rank, total));
+  const counts = await client.counts("clicks", ["mug", "pen", "desk"]);
+  counts.items.forEach(({ key, count }) => print("count", key, count));
+}
+
 print("ready");
 for await (const line of createInterface({ input: process.stdin })) {
   const [command, metric, key, delta, eventId] = line.split("\t");
@@ -83,6 +106,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   } else if (command === "flush") {
     await Promise.all([client.flush(), ...awaited]);
     print("flushed");
+  } else if (command === "catalog") {
+    await catalog();
   } else if (command === "connect") {
     await connect(line.split("\t")[1], key);
   } else if (command === "top") {

@@ -82,6 +82,35 @@ def call(client, command, metric, key, *fields):
         record(client, command, metric, key, *fields)
 
 
+def catalog(client):
+    client.update_namespace(client.namespace, attributes=["category", "in_stock"])
+    result = client.set_attributes(
+        [
+            {"key": "lamp", "attributes": {"category": "home/a,b", "in_stock": True}, "version": 2},
+            {"key": "lamp", "attributes": {"category": "toys"}, "version": 1},
+            {"key": "desk", "attributes": {"category": ["home", "sale"], "in_stock": True}},
+            {"key": "mug", "attributes": {"category": "home", "in_stock": True}},
+            {"key": "mug", "attributes": {"in_stock": None}},
+        ]
+    )
+    emit("set", result["applied"], result["stale"])
+    try:
+        client.set_attributes({"key": "mug", "attributes": {"color": "red"}})
+    except TallyringError as error:
+        emit_failure("color", error)
+    where = ["in_stock=true", "category under home"]
+    for item in client.top_k("clicks", where=where, show="category")["items"]:
+        value = item["attributes"]["category"]
+        emit("page", item["id"], *([value] if isinstance(value, str) else value))
+    for row in client.top_k("clicks", by="category:1")["rows"]:
+        emit("group", row["value"], row["count"])
+    [lamp] = client.ranks("clicks", ["lamp"], within="category", levels="all")["items"]
+    for badge in lamp["within"]:
+        emit("badge", badge["value"], badge["rank"], badge["total"])
+    for item in client.counts("clicks", ["mug", "pen", "desk"])["items"]:
+        emit("count", item["key"], item["count"])
+
+
 def connect(namespace, address, key):
     try:
         other = Client(address, namespace)
@@ -118,6 +147,8 @@ def main(server, namespace, deadline_ms, max_buffered, max_block_ms, exit_timeou
             emit("pong")
         elif command == "flush":
             emit("flushed" if client.flush() else "flush timed out")
+        elif command == "catalog":
+            catalog(client)
         elif command == "connect":
             connect(namespace, *fields)
         else:

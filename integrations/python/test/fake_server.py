@@ -10,7 +10,7 @@ from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import NamedTuple
 from unittest import mock
-from urllib.parse import parse_qsl, urlsplit
+from urllib.parse import parse_qs, urlsplit
 
 from tallyring import Client
 
@@ -58,7 +58,7 @@ class Handler(BaseHTTPRequestHandler):
         content = self.rfile.read(int(self.headers.get("content-length", 0)))
         url = urlsplit(self.path)
         body = json.loads(content, parse_float=Decimal) if content else None
-        parameters = dict(parse_qsl(url.query))
+        parameters = {k: v if len(v) > 1 else v[0] for k, v in parse_qs(url.query).items()}
         request = Request(
             self.command, url.path, parameters, dict(self.headers), body, self.client_address[1]
         )

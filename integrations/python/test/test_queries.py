@@ -70,7 +70,7 @@ class QueryTest(ClientTestCase):
                 for request in self.server.requests
             ],
             [
-                ("metrics/m/top-k", {"k": "3", "where": "a=b,c>1", "zeros": "true"}),
+                ("metrics/m/top-k", {"k": "3", "where": ["a=b", "c>1"], "zeros": "true"}),
                 ("metrics/m/total", {"start": "2024-05-02T00:00:00+00:00"}),
                 ("metrics/m/counts", {"key": "a/../b +"}),
                 ("metrics/m/ranks", {"key": "a"}),
@@ -115,7 +115,7 @@ class QueryTest(ClientTestCase):
         requests = self.server.requests
         self.assertEqual(
             [request.parameters for request in requests[:2]],
-            [{"except": "a,b"}, {"by": "team", "value": "gold"}],
+            [{"except": ["c", "a,b"]}, {"by": "team", "value": "gold"}],
         )
         query = {"metric": "m", "except": many}
         self.assertEqual(
@@ -155,7 +155,8 @@ class QueryTest(ClientTestCase):
             self.assertRaises(TypeError, client.top_k, "m", except_=keys)
             self.assertRaises(TypeError, client.query, except_=keys)
         self.assertEqual(
-            [each.parameters for each in self.server.requests], [{"except": "mal"}] * 3
+            [each.parameters["except"] for each in self.server.requests],
+            ["mal", ["a", "mal"], "mal"],
         )
 
     def test_json_of_a_proxy_is_no_result(self):

@@ -2,9 +2,10 @@
 
 import pkgutil
 
+from ._attributes import AttributesResult, AttributeUpdate
 from ._client import AsyncClient, Client
 from ._model import Increment, Outcome, TallyringError
-from ._queries import Result, Row
+from ._queries import Badge, Result, Row
 from ._quota import Limit, QuotaResult
 
 # Keeps generated gRPC stubs, which are in tallyring.v1, importable from another directory.
@@ -12,6 +13,9 @@ __path__ = pkgutil.extend_path(__path__, __name__)
 
 __all__ = [
     "AsyncClient",
+    "AttributeUpdate",
+    "AttributesResult",
+    "Badge",
     "Client",
     "Increment",
     "Limit",

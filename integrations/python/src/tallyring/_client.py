@@ -6,7 +6,7 @@ import asyncio
 import os
 import sys
 import weakref
-from collections.abc import Coroutine, Mapping, Sequence
+from collections.abc import Coroutine, Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from datetime import date, datetime
 from decimal import Decimal
@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, cast
 from uuid import UUID
 
 from . import _signals, _uwsgi
+from ._attributes import AttributesResult, AttributeUpdate, send_updates
 from ._batch import MAX_SPAN
 from ._callbacks import FailureHandler, OutcomeFuture, waker
 from ._clock import monotonic
@@ -235,6 +236,21 @@ class Client(Queries[Result, dict[str, Any]]):
         except TallyringError as failure:
             return decider.fall_back(increment, quota, failure, fail_open)
 
+    def set_attributes(
+        self,
+        updates: AttributeUpdate | Iterable[AttributeUpdate],
+        *,
+        partial: bool = False,
+        timeout: float = TIMEOUT,
+    ) -> AttributesResult:
+        """Sets attributes of any number of keys, in order, and waits until they are durable.
+
+        Each request is retried for `timeout`. A rejected update raises a `TallyringError`, and
+        earlier requests stay applied. With `partial`, the result's `rows` report it instead.
+        """
+        path = f"{self._path}/attributes{'?partial=true' if partial else ''}"
+        return send_updates(updates, lambda body: self._call("POST", path, body, timeout))
+
     def flush(self, timeout: float | None = None) -> bool:
         """Waits until all earlier increments have an outcome, and their callbacks have run.
 
@@ -374,6 +390,18 @@ class AsyncClient(Queries[Coroutine[Any, Any, Result], Coroutine[Any, Any, dict[
             return decider.result(metric, *await decider.decide_async(increment, quota, timeout))
         except TallyringError as failure:
             return decider.fall_back(increment, quota, failure, fail_open)
+
+    async def set_attributes(
+        self,
+        updates: AttributeUpdate | Iterable[AttributeUpdate],
+        *,
+        partial: bool = False,
+        timeout: float = TIMEOUT,
+    ) -> AttributesResult:
+        """See `Client.set_attributes`. It runs on another thread, also after a cancellation."""
+        return await asyncio.to_thread(
+            self._client.set_attributes, updates, partial=partial, timeout=timeout
+        )
 
     async def flush(self, timeout: float | None = None) -> bool:
         """See `Client.flush`."""

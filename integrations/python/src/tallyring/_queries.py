@@ -22,7 +22,17 @@ TIMEOUT = 15.0
 # A longer query is sent in a body. nginx limits a URI to 8 KiB by default.
 _MAX_QUERY_IN_URI = 6_000
 _LONG_STEPS = ("week", "month", "quarter", "year")
-_KEY_LISTS = ("key", "except")
+# Their elements may contain commas. Joined to another filter, `under` would be part of its value
+# for a server that does not know it.
+_REPEATED = ("key", "except", "where")
+
+
+class Badge(TypedDict):
+    """A key's rank among the `total` ranked keys under one value of an attribute."""
+
+    value: str
+    rank: int
+    total: int
 
 
 class Row(TypedDict, total=False):
@@ -40,6 +50,8 @@ class Row(TypedDict, total=False):
     keys: int
     ties_omitted: bool
     included: dict[str, Number]
+    attributes: dict[str, str | list[str] | None]
+    within: list[Badge]
     baseline_count: Number
     baseline_mean: Number
     compared: Result
@@ -116,6 +128,14 @@ class Queries(ABC, Generic[R, D]):
         """Returns a key's `count`."""
         return self._of(metric, "counts", {"key": key, **parameters}, timeout)
 
+    def counts(
+        self, metric: str, keys: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
+    ) -> R:
+        """Returns up to 1,000 keys as `items`, in the given order, each with its `count`."""
+        if not keys:
+            return cast("R", self._return({"items": []}))
+        return self.query(metric=metric, counts_of=keys, timeout=timeout, **parameters)
+
     def rank(
         self,
         metric: str,
@@ -130,7 +150,10 @@ class Queries(ABC, Generic[R, D]):
     def ranks(
         self, metric: str, keys: Sequence[str], *, timeout: float = TIMEOUT, **parameters: Parameter
     ) -> R:
-        """Returns up to 1,000 keys as `items`, in the given order, each with its global `rank`."""
+        """Returns up to 1,000 keys as `items`, in the given order, each with its global `rank`.
+
+        `within` names an attribute, and adds the ranks of each key within its values.
+        """
         if not keys:
             return cast("R", self._return({"items": []}))
         return self.query(metric=metric, ranks_of=keys, timeout=timeout, **parameters)
@@ -186,6 +209,12 @@ class Queries(ABC, Generic[R, D]):
         """Creates a namespace, unless it exists with this definition. Returns the definition."""
         body = {"name": name, "metrics": metrics, **settings}
         return cast("D", self._post("/v1/namespaces", body, timeout))
+
+    def update_namespace(self, name: str, *, timeout: float = TIMEOUT, **settings: Parameter) -> D:
+        """Changes a namespace's settings, or declares more `attributes`. Returns the definition."""
+        body = encode_document(_normalized(settings)).encode()
+        path = "/v1/namespaces/" + quote(name, safe="")
+        return cast("D", self._call("PATCH", path, body, timeout))
 
     def create_metric(self, name: str, *, timeout: float = TIMEOUT, **settings: Parameter) -> D:
         """Creates a metric in the client's namespace. Returns the namespace's definition."""
@@ -262,8 +291,8 @@ def _general(route: str, parameters: dict[str, Parameter]) -> dict[str, Paramete
 def _encode(parameters: dict[str, Parameter]) -> str:
     pairs: list[tuple[str, str]] = []
     for name, value in parameters.items():
-        # A key may contain a comma. The server rejects the empty value of an empty list of `key`.
-        if name in _KEY_LISTS and isinstance(value, list) and (value or name == "except"):
+        # The server rejects the empty value of an empty list of `key`.
+        if name in _REPEATED and isinstance(value, list) and (value or name != "key"):
             pairs += [(name, each) for each in value]
         else:
             pairs.append((name, _text(value)))

@@ -115,6 +115,8 @@ class Response(NamedTuple):
 
     @property
     def retryable(self) -> bool:
+        if "stale" in self.document:  # The outcomes of attribute updates are final.
+            return False
         if self.status in (0, 408, 429, 502, 503, 504):
             return True
         if self.own:
@@ -259,7 +261,8 @@ class Transport:
         minimums = reply.getheader("tallyring-minimums", "")
         cluster = self._note_cluster(server, reply.getheader("tallyring-cluster-id", ""))
         document = _parse(content)
-        proof = ["applied"] if "tallyring-request-id" in headers else ["ranges_total", "metrics"]
+        is_batch = "tallyring-request-id" in headers
+        proof = ["applied"] if is_batch else ["ranges_total", "metrics", "stale"]
         if reply.status < 300 and document.keys().isdisjoint(proof):
             document = {}  # It is no outcome, result or definition, so it comes from a proxy.
         response = Response(reply.status, document, retry_after, gauges, cluster, minimums)

@@ -213,6 +213,36 @@ final class ClientScenariosIT {
     }
   }
 
+  @Test
+  void attributesMeanTheSameInEachLibrary() {
+    createNamespaces("catalog");
+    for (Service service : start("catalog", Settings.PATIENT)) {
+      Map.of("mug", "9", "lamp", "5", "desk", "3")
+          .forEach((key, delta) -> service.send("record", "clicks", key, delta, ""));
+      service.flush();
+      service.send("catalog");
+      service.exit();
+
+      assertThat(service.lines())
+          .as("%s", service.library)
+          .map(line -> line.replace('\t', ' '))
+          .containsExactly(
+              "ready",
+              "flushed",
+              "set 4 1",
+              "failed color BAD_ATTRIBUTE",
+              "page lamp home/a,b",
+              "page desk home sale",
+              "group home 17",
+              "group sale 3",
+              "badge home/a,b 1 1",
+              "badge home 2 3",
+              "count mug 9",
+              "count pen 0",
+              "count desk 3");
+    }
+  }
+
   /** In the soak, one of three shards also fails. */
   @Test
   void noSaleOvertakesItsRestock() {

@@ -12,8 +12,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.tallyring.client.Attributes;
+import org.tallyring.client.AttributesResult;
 import org.tallyring.client.Decision;
 import org.tallyring.client.Increment;
+import org.tallyring.client.NamespaceUpdate;
+import org.tallyring.client.Query;
 import org.tallyring.client.Quota;
 import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringClient;
@@ -128,6 +132,7 @@ public final class JavaDriver {
           awaited.clear();
           print("flushed");
         }
+        case "catalog" -> catalog();
         case "connect" -> connect(command[1], key);
         case "top" -> {
           // The result of a span is never reused, so each call reaches a server.
@@ -151,6 +156,46 @@ public final class JavaDriver {
     } catch (CompletionException failure) {
       printFailure(key, (TallyringException) Objects.requireNonNull(failure.getCause()));
     }
+  }
+
+  private void catalog() {
+    client.namespaces().update(NamespaceUpdate.of(namespace).attributes("category", "in_stock"));
+    AttributesResult result =
+        client.setAttributes(
+            Attributes.of("lamp").set("category", "home/a,b").set("in_stock", "true").version(2),
+            Attributes.of("lamp").set("category", "toys").version(1),
+            Attributes.of("desk").set("category", List.of("home", "sale")).set("in_stock", "true"),
+            Attributes.of("mug").set("category", "home").set("in_stock", "true"),
+            Attributes.of("mug").remove("in_stock"));
+    print("set", result.applied() + "\t" + result.stale());
+    try {
+      client.setAttributes(Attributes.of("mug").set("color", "red"));
+    } catch (TallyringException failure) {
+      printFailure("color", failure);
+    }
+    Query clicks = Query.of("clicks");
+    client
+        .query(clicks.where("in_stock=true", "category under home").show("category").rankKeys())
+        .rows()
+        .forEach(row ->
+            print(
+                "page",
+                row.key(),
+                String.join("\t", row.attributes().getOrDefault("category", List.of()))));
+    client
+        .query(clicks.by("category:1"))
+        .rows()
+        .forEach(row -> print("group", row.value() + "\t" + row.count()));
+    client
+        .query(clicks.ranksOf("lamp").within("category").allLevels())
+        .rows()
+        .getFirst()
+        .within()
+        .forEach(
+            badge -> print("badge", badge.value() + "\t" + badge.rank() + "\t" + badge.total()));
+    List<String> keys = List.of("mug", "pen", "desk");
+    var counts = client.count("clicks", keys, WindowSelection.allTime()).decimalsByKey();
+    keys.forEach(key -> print("count", key + "\t" + counts.getOrDefault(key, BigDecimal.ZERO)));
   }
 
   /** Records and ranks with another client, unless the library rejects its address. */
