@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingOptions;
 import picocli.CommandLine.Option;
@@ -79,6 +80,27 @@ final class ReplayColumns {
   private List<String> labels = new ArrayList<>();
 
   @Option(
+      names = "--attribute",
+      paramLabel = "NAME[=COL]",
+      description =
+          "Import a catalog instead of events: set this attribute of each key from a column. An empty cell removes it. Repeatable; several columns of one attribute make a list.")
+  private List<String> attributes = new ArrayList<>();
+
+  @Option(
+      names = "--split",
+      paramLabel = "NAME=SEPARATOR",
+      description =
+          "With --attribute: split the cells of an attribute into a list, as in tags=, or 'tags=|'. Repeatable.")
+  private List<String> splits = new ArrayList<>();
+
+  @Option(
+      names = "--version-column",
+      paramLabel = "COL",
+      description =
+          "With --attribute: the column of each row's version, a positive integer or a time. A row with a lower version than its key's is skipped as a duplicate.")
+  private @Nullable String versionColumn;
+
+  @Option(
       names = "--amount",
       paramLabel = "METRIC[=FORMULA]",
       description =
@@ -129,11 +151,16 @@ final class ReplayColumns {
    * @param metric the value of {@code --metric}
    */
   InputColumns columns(@Nullable String metric) {
+    if (attributes.isEmpty() && (versionColumn != null || !splits.isEmpty())) {
+      throw CliException.usage("--split and --version-column need --attribute");
+    }
     Map<String, List<String>> values =
         new HashMap<>(Map.of("time", times, "label", labels, "amount", amounts, "where", where));
     BiConsumer<String, @Nullable String> single =
         (name, value) -> values.put(name, Stream.ofNullable(value).toList());
     values.put("key", keys);
+    values.put("attribute", attributes);
+    single.accept("version_column", versionColumn);
     single.accept("metric", metric);
     single.accept("metric_column", metricColumn);
     single.accept("delta", delta);
@@ -145,6 +172,10 @@ final class ReplayColumns {
     values.put("null", nulls);
     values.put("default", defaults);
     return MappingOptions.parse(values, name -> "--" + name.replace('_', '-'));
+  }
+
+  List<String> splits() {
+    return splits;
   }
 
   boolean hasTime() {

@@ -1,5 +1,6 @@
 package org.tallyring.cli.ingest;
 
+import com.google.common.base.Splitter;
 import com.google.common.collect.ImmutableMap;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.export.archive.Archive;
 import org.tallyring.export.archive.ArchiveReplay;
+import org.tallyring.files.CatalogImport;
 import org.tallyring.files.InputFile;
 import org.tallyring.files.Preview;
 import org.tallyring.files.Progress;
@@ -49,6 +51,7 @@ import picocli.CommandLine.Parameters;
     aliases = "import",
     description = {
       "Imports events from files. Each row counts once: a file that was imported before resumes where its import ended. The import fails before it counts if a file has changed, or repeats the rows of another.",
+      "With --attribute, the files are a catalog, whose rows set the attributes of keys. It can be imported any number of times.",
       "Invalid lines are rejected: the first five are shown, and the exit code is 3."
           + " Empty lines are skipped. COL is a column name, or a column number"
           + " starting at 1."
@@ -58,6 +61,7 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  tally replay clicks.csv.gz --key product --time clicked_at",
       "  tally replay --create access.log",
+      "  tally replay --create catalog.csv --key sku --attribute category=Category",
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
       "  tally replay --create --namespace recount s3://lake/events"
     })
@@ -65,6 +69,12 @@ public final class ReplayCommand extends ConsoleCommand {
 
   /** Moves the cursor to the start of the line and clears it, which erases the progress bar. */
   private static final String CLEAR_LINE = "\r\u001b[K";
+
+  /** The options that mean nothing for a catalog. */
+  private static final List<String> ONLY_FOR_EVENTS =
+      Splitter.on(' ')
+          .splitToList(
+              "--time --time-format --time-zone --at --start --end --metric --metric-column --delta --amount --sample-weight --user --event-id --label --changes --scale --strategy --round --total-rows --source --follow --again --resume --undo --dry-run --yes");
 
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -91,7 +101,7 @@ public final class ReplayCommand extends ConsoleCommand {
   @Option(
       names = "--create",
       description =
-          "Create the namespace and metrics if they are missing, and retain the days of rows older than 400 days.")
+          "Create the namespace, metrics and attributes if they are missing, and retain the days of rows older than 400 days.")
   private boolean create;
 
   @Option(
@@ -152,6 +162,10 @@ public final class ReplayCommand extends ConsoleCommand {
     archive.requireAbsent();
     ReplayPlan plan = options.plan(archive);
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
+    if (plan.columns().isCatalog()) {
+      importCatalog(plan, inputs, target, rejections);
+      return;
+    }
     if (undo) {
       undo(plan, inputs, target);
       return;
@@ -183,6 +197,33 @@ public final class ReplayCommand extends ConsoleCommand {
       note("to resume this import, run the command without --again");
     }
     exitCode = report(previewResult, totals, rejections);
+  }
+
+  private void importCatalog(
+      ReplayPlan plan, List<InputFile> inputs, ReplayTarget target, Rejections rejections) {
+    for (String option : ONLY_FOR_EVENTS) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw CliException.usage(
+            option + " cannot be used with --attribute, because a catalog has no events");
+      }
+    }
+    CatalogImport catalog =
+        new CatalogImport(plan, options.splits(), inputs, rejections, this::note);
+    CatalogPreview first = new CatalogPreview(catalog.attributes());
+    Replay.Totals totals;
+    try (Progress progress =
+        console.terminal().err() ? new ReplayProgress(inputs) : Progress.SILENT) {
+      totals = preview ? catalog.preview(progress, first::add) : catalog.run(progress, target);
+    }
+    if (totals.duplicate() > 0) {
+      note("the duplicates are stale: their keys have had higher versions");
+    }
+    if (preview) {
+      first.print(output.format(), console, totals, rejections.count());
+      exitCode = exitCode(totals, rejections);
+    } else {
+      exitCode = report(null, totals, rejections);
+    }
   }
 
   private void replayArchive(ReplayTarget target, Rejections rejections) {
@@ -287,6 +328,10 @@ public final class ReplayCommand extends ConsoleCommand {
       console.note(timeWarning);
     }
     new ReplayPrinter(output.format(), console).print(previewResult, totals, rejections.count());
+    return exitCode(totals, rejections);
+  }
+
+  private int exitCode(Replay.Totals totals, Rejections rejections) {
     @Nullable String failure = totals.failure();
     if (failure != null) {
       console.note(TerminalText.of(failure));

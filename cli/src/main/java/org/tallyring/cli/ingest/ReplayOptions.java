@@ -199,6 +199,10 @@ final class ReplayOptions {
         resume);
   }
 
+  List<String> splits() {
+    return columns.splits();
+  }
+
   /** Only the given options are hashed, so that a new option keeps the stored hashes valid. */
   private long fingerprint() {
     Map<String, List<String>> given = new TreeMap<>();

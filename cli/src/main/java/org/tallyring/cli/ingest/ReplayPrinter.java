@@ -60,15 +60,7 @@ final class ReplayPrinter {
           });
       return;
     }
-    String line =
-        "recorded "
-            + totals.recorded()
-            + ", duplicate "
-            + totals.duplicate()
-            + ", rejected "
-            + rejected
-            + unlessZero(", left out ", totals.leftOut())
-            + unlessZero(", keys changed ", totals.changedKeys());
+    String line = summary(totals, rejected);
     if (preview == null) {
       out.println(line);
     } else if (format == OutputFormat.TSV) {
@@ -81,6 +73,18 @@ final class ReplayPrinter {
       // Goes to standard error, because a script may parse standard output.
       console.note("nothing was sent; without --preview: " + line);
     }
+  }
+
+  /** The last line of an import. */
+  static String summary(Replay.Totals totals, long rejected) {
+    return "recorded "
+        + totals.recorded()
+        + ", duplicate "
+        + totals.duplicate()
+        + ", rejected "
+        + rejected
+        + unlessZero(", left out ", totals.leftOut())
+        + unlessZero(", keys changed ", totals.changedKeys());
   }
 
   private static String unlessZero(String prefix, long count) {

@@ -78,7 +78,7 @@ final class CheckedFiles {
   /** See {@link Replay#check}. */
   void check(List<InputFile> files) {
     int labels = plan.columns().labels().size();
-    if (labels > LabelRules.MAX_LABELS) {
+    if (labels > LabelRules.MAX_LABELS && !plan.columns().isCatalog()) {
       throw ConnectorException.failed(
           "--label: " + labels + " labels (expected: at most " + LabelRules.MAX_LABELS + ")");
     }

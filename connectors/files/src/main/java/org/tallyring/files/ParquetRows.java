@@ -17,6 +17,7 @@ import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.ListAmounts;
+import org.tallyring.mapping.ListCell;
 import org.tallyring.mapping.MappingException;
 import org.tallyring.mapping.RowHandler;
 
@@ -40,6 +41,9 @@ final class ParquetRows implements RowSource {
   /** The positions of the selected columns that are in the list. */
   private final BitSet listed = new BitSet();
 
+  /** The positions of the columns whose whole list is the value of an attribute. */
+  private final BitSet joined = new BitSet();
+
   private final ListAmounts amounts;
   private long number;
 
@@ -58,9 +62,23 @@ final class ParquetRows implements RowSource {
           cells.add(List.of(partitionValue(directory.group(2))));
         });
     table = new TableRows(columns, names);
+    List<?> keyLists =
+        table.positions().keys().stream()
+            .filter(position -> position < stored && file.depth(position) > 0)
+            .map(file::listOf)
+            .toList();
     for (ColumnRef column : columns.given()) {
       int position = column.positionIn(names);
-      if (position < stored && file.depth(position) > 0) {
+      if (columns.isCatalog()
+          && position < stored
+          && file.depth(position) == 1
+          && !keyLists.contains(file.listOf(position))) {
+        if (columns.rows().columns().contains(column)) {
+          throw ConnectorException.invalid(
+              column.option(), column.text(), "a column that is not a list");
+        }
+        joined.set(position);
+      } else if (position < stored && file.depth(position) > 0) {
         if (file.depth(position) > 1
             || (!listed.isEmpty()
                 && !file.listOf(position).equals(file.listOf(listed.nextSetBit(0))))) {
@@ -126,10 +144,14 @@ final class ParquetRows implements RowSource {
     for (int i = 0; i < rows; i++) {
       int element = i;
       IntFunction<String> row =
-          position ->
-              listed.get(position) && elements == 0
-                  ? ""
-                  : cells.get(position).get(listed.get(position) ? element : 0);
+          position -> {
+            if (joined.get(position)) {
+              return ListCell.of(cells.get(position));
+            }
+            return listed.get(position) && elements == 0
+                ? ""
+                : cells.get(position).get(listed.get(position) ? element : 0);
+          };
       table.emit(number, Positions.Fields.of(row, file::isNumber), cells.size(), amounts, handler);
     }
     return true;

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param changes whether the records are Debezium's change events
  * @param decimalMark that of all numbers in strings; null if it is not given
  * @param nulls the words that stand for an empty cell
+ * @param isCatalog whether the labels are the columns of {@link AttributeParser}. A list without a
+ *     key is then a {@link ListCell} instead of several rows, and a missing JSON field is omitted
  */
 public record InputColumns(
     List<ColumnRef> keys,
@@ -43,7 +45,8 @@ public record InputColumns(
     AmountColumns amounts,
     boolean changes,
     @Nullable DecimalMark decimalMark,
-    Set<String> nulls) {
+    Set<String> nulls,
+    boolean isCatalog) {
 
   /** The same columns with other row options. */
   public InputColumns with(RowOptions options) {
@@ -60,7 +63,8 @@ public record InputColumns(
         amounts,
         changes,
         decimalMark,
-        nulls);
+        nulls,
+        isCatalog);
   }
 
   /** A mapping with the same key and string conditions, whose only other column is its delta. */
@@ -79,14 +83,15 @@ public record InputColumns(
         AmountColumns.NONE,
         changes,
         decimalMark,
-        nulls);
+        nulls,
+        isCatalog);
   }
 
   /** The same mapping without its decimal mark. */
   public InputColumns withoutDecimalMark() {
     return new InputColumns(
         keys, time, clock, metric, delta, eventId, user, labels, rows, amounts, changes, null,
-        nulls);
+        nulls, isCatalog);
   }
 
   /** The same mapping, with the columns as the input spells them. */
@@ -106,7 +111,8 @@ public record InputColumns(
         amounts.spelled(spelling),
         changes,
         decimalMark,
-        nulls);
+        nulls,
+        isCatalog);
   }
 
   /** A cell, or the empty string if it has one of the {@link #nulls}. */

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -236,7 +237,7 @@ final class JsonObjectReader implements JsonEvents {
         handler.rejected(line, reasonOf(i), missing(i, column));
         return;
       }
-      if (column != null && row[i] == null) {
+      if (column != null && row[i] == null && !columns.isCatalog()) {
         row[i] = "";
       }
     }
@@ -259,7 +260,10 @@ final class JsonObjectReader implements JsonEvents {
     }
     Map<String, String> rowLabels = labels.isEmpty() ? Map.of() : new TreeMap<>();
     for (int i = 0; i < labels.size(); i++) {
-      rowLabels.put(labels.get(i), String.valueOf(row[FIRST_LABEL + i]));
+      String cell = row[FIRST_LABEL + i];
+      if (cell != null) {
+        rowLabels.put(labels.get(i), cell);
+      }
     }
     String time =
         row[TIME] == null || row[CLOCK] == null ? row[TIME] : row[TIME] + " " + row[CLOCK];
@@ -319,6 +323,11 @@ final class JsonObjectReader implements JsonEvents {
   private @Nullable String readValue(JsonParser parser, String path) throws IOException {
     JsonToken token = parser.currentToken();
     boolean name = isName(path);
+    if (token == JsonToken.VALUE_NULL && columns.isCatalog()) {
+      // Unlike a missing field, it removes an attribute.
+      within(path, FIRST_LABEL, firstCondition).forEach(i -> values[i] = "");
+      return null;
+    }
     if (token.isScalarValue()) {
       if (name) {
         // A database's NULL is an empty cell, not a missing column.
@@ -335,7 +344,10 @@ final class JsonObjectReader implements JsonEvents {
       return readFields(parser, path + ".");
     }
     if (token == JsonToken.START_ARRAY && (name || prefix)) {
-      return readArray(parser, path);
+      boolean isValue =
+          columns.isCatalog()
+              && columns.keys().stream().noneMatch(key -> isWithin(key.text(), path));
+      return isValue ? readList(parser, path) : readArray(parser, path);
     }
     parser.skipChildren();
     return name
@@ -344,6 +356,39 @@ final class JsonObjectReader implements JsonEvents {
             + path
             + ".NAME)"
         : null;
+  }
+
+  /** Reads an array of a catalog that has no key, as the value of each attribute in it. */
+  private @Nullable String readList(JsonParser parser, String path) throws IOException {
+    if (within(path, firstCondition, secondKey).findAny().isPresent()) {
+      parser.skipChildren();
+      return path + ": a list (expected: a single value, because a condition reads it)";
+    }
+    Map<Integer, List<String>> lists = new HashMap<>();
+    within(path, FIRST_LABEL, firstCondition).forEach(i -> lists.put(i, new ArrayList<>()));
+    String violation = null;
+    while (parser.nextToken() != JsonToken.END_ARRAY) {
+      String inner = readValue(parser, path);
+      violation = violation == null ? inner : violation;
+      lists.forEach((i, list) -> {
+        String element = values[i];
+        if (element != null && !element.isEmpty() && list.size() < MAX_ELEMENTS) {
+          list.addAll(ListCell.elements(element));
+        }
+      });
+      clear(path);
+    }
+    lists.forEach((i, list) -> values[i] = ListCell.of(list));
+    return violation;
+  }
+
+  /** The indexes from {@code start} until {@code end} of the columns at or below a path. */
+  private IntStream within(String path, int start, int end) {
+    return IntStream.range(start, end).filter(i -> isWithin(names[i], path));
+  }
+
+  private static boolean isWithin(@Nullable String name, String path) {
+    return name != null && (name.equals(path) || name.startsWith(path + "."));
   }
 
   private @Nullable String readArray(JsonParser parser, String path) throws IOException {
@@ -402,8 +447,7 @@ final class JsonObjectReader implements JsonEvents {
   /** Clears the values of an element before the next one is read. */
   private void clear(String path) {
     for (int i = 0; i < names.length; i++) {
-      String name = names[i];
-      if (name != null && (name.equals(path) || name.startsWith(path + "."))) {
+      if (isWithin(names[i], path)) {
         values[i] = null;
       }
     }

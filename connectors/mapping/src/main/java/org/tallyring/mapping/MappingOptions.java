@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,7 @@ public final class MappingOptions {
             .map(text ->
                 RowCondition.parse(spelling.apply("where"), text).withDefaultMark(decimalMark()))
             .toList();
+    boolean isCatalog = !all("attribute").isEmpty();
     InputColumns columns =
         new InputColumns(
             all("key").stream().map(text -> named(spelling.apply("key"), text)).toList(),
@@ -86,12 +88,13 @@ public final class MappingOptions {
             column("delta", 0),
             column("event_id", 0),
             column("user", 0),
-            labels(),
+            isCatalog ? attributes() : labels(),
             new RowOptions(where, List.of(), null, false, false, false),
             amounts(),
             !all("changes").isEmpty(),
             decimalMark(),
-            nulls());
+            nulls(),
+            isCatalog);
     for (String value : all("default")) {
       columns = withDefault(columns, value);
     }
@@ -199,15 +202,33 @@ public final class MappingOptions {
 
   private Map<String, ColumnRef> labels() {
     Map<String, ColumnRef> labels = new TreeMap<>();
-    for (String label : all("label")) {
-      String[] parts = label.split("=", 2);
-      String violation = NameRules.violation(spelling.apply("label"), parts[0]);
+    forEachNamed("label", labels::put);
+    return labels;
+  }
+
+  /** The columns of a catalog, which only the command line reads. */
+  private Map<String, ColumnRef> attributes() {
+    Map<String, ColumnRef> cells = new TreeMap<>();
+    forEachNamed(
+        "attribute",
+        (name, column) -> cells.put(AttributeParser.label(name, cells.size()), column));
+    ColumnRef version = column("version_column", 0);
+    if (version != null) {
+      cells.put(AttributeParser.VERSION, version);
+    }
+    return cells;
+  }
+
+  /** Parses the values {@code NAME[=COL]} of an option. */
+  private void forEachNamed(String option, BiConsumer<String, ColumnRef> consumer) {
+    for (String value : all(option)) {
+      String[] parts = value.split("=", 2);
+      String violation = NameRules.violation(spelling.apply(option), parts[0]);
       if (violation != null) {
         throw new MappingException(violation);
       }
-      labels.put(
-          parts[0], named(spelling.apply("label") + " " + parts[0], parts[parts.length - 1]));
+      consumer.accept(
+          parts[0], named(spelling.apply(option) + " " + parts[0], parts[parts.length - 1]));
     }
-    return labels;
   }
 }
