@@ -1,10 +1,13 @@
 package org.tallyring.node.demo;
 
+import com.google.common.collect.ImmutableMap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.tallyring.client.Attributes;
 
 /**
  * The shop's products and their popularity over time.
@@ -16,15 +19,33 @@ final class Catalog {
 
   static final int SIZE = 100;
 
+  static final String NAME = "name";
+  static final String CATEGORY = "category";
+  static final String IN_STOCK = "in_stock";
+
   private static final List<String> STYLES =
       List.of(
           "nordic", "vintage", "compact", "classic", "rustic", "modern", "slim", "sturdy", "studio",
           "coastal");
   private static final List<String> MATERIALS =
       List.of("oak", "walnut", "bamboo", "steel", "copper", "glass", "cork", "marble", "rattan");
-  private static final List<String> ITEMS =
-      List.of(
-          "lamp", "desk", "chair", "tray", "clock", "vase", "shelf", "mirror", "planter", "stool");
+
+  /** The category of each kind of product, in the order that the generated products depend on. */
+  private static final ImmutableMap<String, String> CATEGORIES =
+      ImmutableMap.of(
+          "lamp", "decor/lighting",
+          "desk", "furniture/office",
+          "chair", "furniture/seating",
+          "tray", "kitchen/serving",
+          "clock", "decor/wall",
+          "vase", "decor/vases",
+          "shelf", "furniture/office",
+          "mirror", "decor/wall",
+          "planter", "garden/planters",
+          "stool", "furniture/seating");
+
+  /** Each minute one product sells out, for this long. */
+  private static final int SOLD_OUT_MINUTES = 8;
 
   /** The first product of the long tail. */
   private static final int TAIL = 29;
@@ -47,7 +68,7 @@ final class Catalog {
   Catalog() {
     Random random = new Random(SIZE);
     for (String style : STYLES) {
-      for (String item : ITEMS) {
+      for (String item : CATEGORIES.keySet()) {
         products.add(
             new Product(
                 style + "-" + MATERIALS.get(random.nextInt(MATERIALS.size())) + "-" + item,
@@ -62,6 +83,19 @@ final class Catalog {
 
   Product product(int index) {
     return products.get(index);
+  }
+
+  /** The attributes of a product in a minute since 1970. Each hour, another one is on clearance. */
+  Attributes attributes(int index, long minute) {
+    String key = product(index).name();
+    String item = key.substring(key.lastIndexOf('-') + 1);
+    // The factors have no divisor in common with SIZE, so every product has its turn.
+    boolean onClearance = minute / 60 * 13 % SIZE == index;
+    return Attributes.of(key)
+        .set(NAME, Character.toUpperCase(key.charAt(0)) + key.substring(1).replace('-', ' '))
+        .set(
+            CATEGORY, onClearance ? "sale/clearance" : Objects.requireNonNull(CATEGORIES.get(item)))
+        .set(IN_STOCK, Boolean.toString((minute + index * 37L) % SIZE >= SOLD_OUT_MINUTES));
   }
 
   /** The index of the product that takes off on a day. It recurs after 71 days. */

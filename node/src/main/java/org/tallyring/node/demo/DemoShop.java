@@ -89,7 +89,7 @@ public final class DemoShop implements AutoCloseable {
       try (TallyringClient users = clients.apply(DemoSchema.USERS);
           TrafficRecorder products = new TrafficRecorder(new ShopTraffic(), shop);
           TrafficRecorder visits = new TrafficRecorder(new UserTraffic(), users)) {
-        recordUntilStopped(List.of(products, visits));
+        recordUntilStopped(List.of(products, visits), new CatalogWriter(shop));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -101,7 +101,8 @@ public final class DemoShop implements AutoCloseable {
     }
   }
 
-  private void recordUntilStopped(List<TrafficRecorder> recorders) throws InterruptedException {
+  private void recordUntilStopped(List<TrafficRecorder> recorders, CatalogWriter catalog)
+      throws InterruptedException {
     long midnight = Instant.now().getEpochSecond() / Slot.DAY * Slot.DAY;
     long recordedUntil = midnight;
     int days = 0;
@@ -112,6 +113,7 @@ public final class DemoShop implements AutoCloseable {
         recorder.record(recordedUntil, now, now);
       }
       recordedUntil = now;
+      catalog.update(now);
       if (days < HISTORY_DAYS) {
         days++;
         long start = midnight - (long) days * Slot.DAY;

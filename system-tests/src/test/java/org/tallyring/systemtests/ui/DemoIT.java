@@ -78,6 +78,13 @@ final class DemoIT {
       clean.awaitOutput(LOADED, TIMEOUT);
       List<String> expected = history(api, today);
       assertThat(expected).hasSize(3 * 2 * 26).noneMatch(day -> day.matches(".*\"count\":0[.0]*}"));
+      assertThat(
+              api.get(
+                      "/v1/namespaces/default/metrics/views/total?by=category:1&where=name!=none&where=in_stock=true")
+                  .body()
+                  .findValuesAsText("value"))
+          .contains("decor", "furniture", "kitchen", "garden")
+          .doesNotContain("none");
       assertDashboardIsFull("http://127.0.0.1:" + port);
       assertThat(clean.stderr()).doesNotContain("DemoShop");
 
