@@ -28,6 +28,7 @@ final class GuidesIT {
     "leaderboards.md, 6",
     "grafana.md, 1",
     "shop-orders.md, 5",
+    "best-sellers.md, 6",
     "corrections.md, 2"
   })
   void everyBlockPrintsTheDocumentedOutput(String page, int blocks) throws IOException {
