@@ -47,6 +47,7 @@ final class Pages {
           "panels/delete-key.js",
           "panels/empty-state.js",
           "panels/funnel.js",
+          "panels/key-attributes.js",
           "panels/key-link.js",
           "panels/neighbors.js",
           "panels/ranking-query.js",

@@ -1,7 +1,7 @@
 // The dashboard: totals, chart, ranking and breakdowns of one namespace.
 
 import { prefixedUrl } from "./api/http.js";
-import { labelsOf } from "./api/namespaces.js";
+import { dimensionsOf } from "./api/namespaces.js";
 import { breakdowns } from "./panels/breakdowns.js";
 import { emptyState } from "./panels/empty-state.js";
 import { ranking } from "./panels/ranking.js";
@@ -26,7 +26,7 @@ showPage(Explorer, {
   content: (view, panel, freshness) => [
     element("h1", { class: "visually-hidden" }, "Dashboard"),
     element("div", { class: "toolbar" }, searchForm(view), periodControls(view)),
-    labelsOf(view.metric).length > 0 && !view.isEmpty && element(FilterForm, { view }),
+    dimensionsOf(view).length > 0 && !view.isEmpty && element(FilterForm, { view }),
     filterChips(view),
     freshness,
     element("div", { class: "card overview" }, panel(tiles), panel(series)),

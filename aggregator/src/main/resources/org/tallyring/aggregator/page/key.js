@@ -3,6 +3,7 @@
 import { ApiError, prefixedUrl } from "./api/http.js";
 import { breakdowns } from "./panels/breakdowns.js";
 import { deleteButton } from "./panels/delete-key.js";
+import { keyAttributes } from "./panels/key-attributes.js";
 import { neighbors } from "./panels/neighbors.js";
 import { series } from "./panels/series.js";
 import { tiles } from "./panels/tiles.js";
@@ -17,7 +18,7 @@ import { filterChips, periodControls } from "./ui/toolbar.js";
 const dashboardUrl = ({ state }) => (state.from ? `${prefixedUrl("/")}?${new URLSearchParams(state.from)}` : link({ key: "" }, "/"));
 
 showPage(Explorer, {
-  groups: [[tiles, series, neighbors, breakdowns]],
+  groups: [[tiles, series, neighbors, breakdowns], [keyAttributes]],
   showsAlerts: true,
   adaptState(state) {
     if (!state.key) {
@@ -34,6 +35,7 @@ showPage(Explorer, {
     filterChips(view),
     freshness,
     element("div", { class: "card overview" }, panel(tiles), panel(series)),
+    panel(keyAttributes),
     element("div", { class: "grid" }, panel(neighbors), panel(breakdowns)),
   ],
 });

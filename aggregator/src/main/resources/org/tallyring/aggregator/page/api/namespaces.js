@@ -32,6 +32,11 @@ export const labelsOf = (metric) => metric.labels ?? [];
 /** Heavy hitters have a top-k and the counts of named keys, but no totals, ranks or pages. */
 export const holdsEveryKey = (metric) => metric.strategy !== "heavy_hitters";
 
+export const attributesOf = (namespace) => namespace.attributes ?? [];
+
+/** The labels and attributes by which queries of a metric can filter and group. */
+export const dimensionsOf = ({ metric, namespace }) => [...labelsOf(metric), ...(holdsEveryKey(metric) ? attributesOf(namespace) : [])];
+
 /** A sliding window retains only its horizon and the count of all time. */
 export const hasHistory = (metric) => metric.strategy !== "sliding_window";
 

@@ -8,7 +8,8 @@ import { keyLink } from "./key-link.js";
 
 const NEIGHBORS = 3;
 
-const orderOf = ({ state }) => ["asc", "desc"].find((order) => order === state.order);
+/** @type {(view: { state: Record<string, string> }) => string | undefined} */
+export const orderOf = ({ state }) => ["asc", "desc"].find((order) => order === state.order);
 
 async function load(view) {
   const { key, score } = view.state;

@@ -1,6 +1,7 @@
 // Memory and disk per namespace, metric and kind, and the rejected increments.
 
 import { ignoring, namespacePath, prefixedUrl, request, url } from "../api/http.js";
+import { fetchNamespaces } from "../api/namespaces.js";
 import { bytes, count, fraction } from "../format/numbers.js";
 import { h as element } from "../preact.js";
 import { bar, hint, numberCell, numberHeading, ruledTable, scrolling } from "../ui/cells.js";
@@ -17,11 +18,12 @@ function kindRow(usage, metrics) {
     ["keys", "hits"].map((field) => numberCell(metric ? count(metric[field]) : "")), sizeCells(usage));
 }
 
-function namespaceRow(usage) {
+function namespaceRow(usage, attributes) {
   const { namespace, charged_bytes: charged, max_memory_bytes: limit } = usage;
   return element("tr", { class: "group", "data-namespace": namespace },
     element("th", { scope: "row" }, element("a", { href: prefixedUrl("/", { namespace }) }, namespace)),
-    element("td", { colspan: 3 }, limit && gauge(charged, limit)), sizeCells(usage));
+    element("td", { colspan: 3 }, limit && gauge(charged, limit),
+      attributes && element("small", { class: "prose" }, `Attributes: ${attributes.join(", ")}`)), sizeCells(usage));
 }
 
 export function rejectionCard({ rejections }) {
@@ -44,12 +46,13 @@ export async function loadStorage(filter, signal) {
     const stats = await request(namespacePath(namespace, "metrics"), { signal }).catch(ignoring("NAMESPACE_NOT_FOUND"));
     metrics.set(namespace, stats?.metrics ?? []);
   }
-  return { rejections: whole.rejections, usage, metrics };
+  const definitions = metrics.size > 0 ? await fetchNamespaces([...metrics.keys()], signal) : [];
+  return { rejections: whole.rejections, usage, metrics, definitions };
 }
 
-export function storageTable({ usage, metrics }) {
+export function storageTable({ usage, metrics, definitions }) {
   const rows = usage.namespaces.map((each) => [
-    namespaceRow(each),
+    namespaceRow(each, definitions.find(({ name }) => name === each.namespace)?.attributes),
     usage.kinds.filter(({ namespace }) => namespace === each.namespace).map((kind) => kindRow(kind, metrics.get(each.namespace))),
   ]);
   const missing = usage.ranges_total - usage.ranges_included;

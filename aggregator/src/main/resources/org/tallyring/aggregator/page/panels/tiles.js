@@ -1,7 +1,7 @@
 // A tile per metric, with its total and its change. A tile selects its metric.
 
 import { ignoring } from "../api/http.js";
-import { hasCount, holdsEveryKey, isApproximate, isLevel, keepsValues } from "../api/namespaces.js";
+import { attributesOf, hasCount, holdsEveryKey, isApproximate, isLevel, keepsValues } from "../api/namespaces.js";
 import { MAX_INCLUDED } from "../api/query.js";
 import { count } from "../format/numbers.js";
 import { formatCutoff, formatInterval } from "../format/times.js";
@@ -65,7 +65,7 @@ function footnote(metric, figures, view) {
   if (!figures) {
     const filter = unsupportedFilter(metric, view);
     if (filter) {
-      return `no label ${filterName(filter)}`;
+      return attributesOf(view.namespace).includes(filterName(filter)) ? "heavy hitters have no attribute filters" : `no label ${filterName(filter)}`;
     }
     return hasTotal(metric, view) ? "this period is not retained" : "heavy hitters have no total";
   }

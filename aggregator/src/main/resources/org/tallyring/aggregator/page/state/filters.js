@@ -1,29 +1,39 @@
 // Builds and inspects the `where` filters of the query API.
 
-import { labelsOf } from "../api/namespaces.js";
+import { dimensionsOf } from "../api/namespaces.js";
 
-/** The filter that keeps or excludes label values. After `=`, a comma could start another filter, so it is quoted. */
+const valueList = (values) => `(${values.map((value) => `"${value.replaceAll('"', '""')}"`).join(",")})`;
+
+/** The filter that keeps or excludes values of a label or an attribute. After `=`, a comma could start another filter, so it is quoted. */
 export function labelFilter(label, values, excludes = false) {
   if (values.length === 1 && !values[0].includes(",")) {
     return `${label}${excludes ? "!=" : "="}${values[0]}`;
   }
-  return `${label} ${excludes ? "not in" : "in"} (${values.map((value) => `"${value.replaceAll('"', '""')}"`).join(",")})`;
+  return `${label} ${excludes ? "not in" : "in"} ${valueList(values)}`;
 }
 
-/** The label or metric that a filter is about. */
+/** The filter that keeps the subtrees of an attribute's paths. */
+export const underFilter = (attribute, paths) => `${attribute} under ${valueList(paths)}`;
+
+/** `home/kitchen` gives `home` and `home/kitchen`. */
+export const withAncestors = (path) => path.split("/").map((segment, index, segments) => segments.slice(0, index + 1).join("/")).filter(Boolean);
+
+/** The label, attribute or metric that a filter is about. */
 export const filterName = (filter) => /^[\w-]*/.exec(filter)[0];
 
-/** The filters that a query of one metric accepts: those on its labels, and count conditions. */
+/** The filters that a query of one metric accepts: those on its labels and attributes, and count conditions. */
 export const filtersFor = (filters, metric, namespace) => filters.filter((filter) =>
-  [...labelsOf(metric), ...namespace.metrics.map(({ name }) => name)].includes(filterName(filter)));
+  [...dimensionsOf({ metric, namespace }), ...namespace.metrics.map(({ name }) => name)].includes(filterName(filter)));
+
+const OPERATORS = { "=": "is", in: "is", "!=": "is not", "not in": "is not", under: "is under" };
 
 /** A label, operator and value for display. */
 export function describeFilter(filter) {
-  const [, name, not, value] = /^([\w-]+)(!?)=([^,]*)$/.exec(filter) ?? [];
-  const [, listName, notIn, list] = /^([\w-]+) (not )?in \(((?:"(?:[^"]|"")*",?)+)\)$/.exec(filter) ?? [];
+  const [, name, sign, value] = /^([\w-]+)(!?=| under (?!\())([^,]*)$/.exec(filter) ?? [];
+  const [, listName, operator, list] = /^([\w-]+) (in|not in|under) \(((?:"(?:[^"]|"")*",?)+)\)$/.exec(filter) ?? [];
   if (name || listName) {
     const listed = list && [...list.matchAll(/"((?:[^"]|"")*)"/g)].map(([, quoted]) => quoted.replaceAll('""', '"'));
-    return [`${name ?? listName} is ${not || notIn ? "not " : ""}`, value ?? listed.join(" or ")];
+    return [`${name ?? listName} ${OPERATORS[sign?.trim() ?? operator]} `, value ?? listed.join(" or ")];
   }
   return ["", filter];
 }

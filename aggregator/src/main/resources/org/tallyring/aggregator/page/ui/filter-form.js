@@ -1,19 +1,33 @@
-// The form that adds a filter on one or several values of a label.
+// The form that adds a filter on one or several values of a label or an attribute.
 
-import { labelsOf } from "../api/namespaces.js";
+import { dimensionsOf, labelsOf } from "../api/namespaces.js";
 import { MAX_ROWS } from "../api/query.js";
+import { count } from "../format/numbers.js";
 import { Component, h as element } from "../preact.js";
-import { filterName, labelFilter } from "../state/filters.js";
+import { filterName, labelFilter, underFilter, withAncestors } from "../state/filters.js";
 import { link, navigate } from "../state/url-state.js";
-import { userText } from "./cells.js";
+import { hint, userText } from "./cells.js";
 import { select } from "./controls.js";
 
+const SHOWN_VALUES = 100;
+const CLEARED = { text: "", selected: [] };
+
+const searchForm = (text) => text.toLowerCase().normalize("NFD").replace(/[\u0300-\u036f]/g, "");
+
 export class FilterForm extends Component {
-  state = { operator: "is" };
+  state = { operator: "is", ...CLEARED };
 
   get #label() {
-    const labels = labelsOf(this.props.view.metric);
+    const labels = dimensionsOf(this.props.view);
     return labels.includes(this.state.label) ? this.state.label : labels[0];
+  }
+
+  get #operators() {
+    return ["is", "is not", ...(labelsOf(this.props.view.metric).includes(this.#label) ? [] : ["is under"])];
+  }
+
+  get #operator() {
+    return this.#operators.includes(this.state.operator) ? this.state.operator : "is";
   }
 
   get #otherFilters() {
@@ -25,43 +39,78 @@ export class FilterForm extends Component {
     return listing?.view === this.props.view && listing.by === this.#label;
   }
 
-  async componentDidUpdate() {
-    if (this.state.isOpen && !this.#isCurrent(this.state.listing)) {
-      const listing = { view: this.props.view, by: this.#label };
-      this.setState({ listing });
-      const result = await listing.view.query({ by: listing.by, k: MAX_ROWS, where: this.#otherFilters })
-        .then(({ rows }) => ({ rows }), (error) => ({ error }));
-      if (this.#isCurrent(listing) && !listing.view.signal.aborted) {
-        this.setState({ listing: { ...listing, ...result } });
-      }
+  /** Lists the top values. The server cannot search values, so a search reads the others page by page. */
+  componentDidUpdate() {
+    const { isOpen, listing, text } = this.state;
+    if (isOpen && !this.#isCurrent(listing)) {
+      this.setState(CLEARED);
+      this.#list({ view: this.props.view, by: this.#label }, { k: MAX_ROWS });
+    } else if (isOpen && text && listing.hasMore && !listing.isLoading && !listing.error) {
+      this.#list(listing, { page_size: MAX_ROWS, page_token: listing.token });
+    }
+  }
+
+  async #list(earlier, page) {
+    const listing = { ...earlier, isLoading: true };
+    this.setState({ listing });
+    const result = await listing.view.query({ by: listing.by, where: this.#otherFilters, ...page }).then(({ rows, next_page_token: token }) => ({
+      values: [...new Set([...(listing.values ?? []), ...rows.map(({ value }) => value)])],
+      hasMore: page.k ? rows.length === page.k : Boolean(token),
+      token,
+    }), (error) => ({ error }));
+    if (this.state.listing === listing && !listing.view.signal.aborted) {
+      this.setState({ listing: { ...listing, ...result, isLoading: false } });
     }
   }
 
   #apply(event) {
     event.preventDefault();
-    const selected = new FormData(event.target).getAll("value");
+    const { selected } = this.state;
     if (selected.length > 0) {
-      const excludes = this.state.operator === "is not";
+      const excludes = this.#operator === "is not";
+      const filter = this.#operator === "is under" ? underFilter(this.#label, selected) : labelFilter(this.#label, selected, excludes);
       // An exclusion narrows the label's earlier filters. A choice of values replaces them.
       const earlier = excludes ? this.props.view.state.where : this.#otherFilters;
       this.base.open = false;
       this.setState({ isOpen: false, listing: undefined });
-      navigate(link({ where: [...new Set([...earlier, labelFilter(this.#label, selected, excludes)])] }));
+      navigate(link({ where: [...new Set([...earlier, filter])] }));
     }
   }
 
-  render({ view }, { operator, listing }) {
-    const { rows, error } = this.#isCurrent(listing) ? listing : {};
-    const choices = rows?.map(({ value }) =>
-      element("label", { key: value }, element("input", { type: "checkbox", name: "value", value }), userText(value)));
+  /** The first matches, and the values that were selected among earlier matches. */
+  #choices({ values, hasMore, error }) {
+    const { text, selected } = this.state;
+    const part = searchForm(text.trim());
+    const all = this.#operator === "is under" ? [...new Set(values.flatMap(withAncestors))] : values;
+    const matches = all.filter((value) => searchForm(value).includes(part));
+    // An attribute can have more values than the server returns in pages.
+    const typed = error && text ? [text] : [];
+    const toggle = ({ target: { value, checked } }) =>
+      this.setState({ selected: checked ? [...selected, value] : selected.filter((other) => other !== value) });
+    return [
+      element("div", { class: "values", role: "group", "aria-label": "Values" },
+        [...new Set([...typed, ...matches.slice(0, SHOWN_VALUES), ...selected])].map((value) => element("label", { key: value },
+          element("input", { type: "checkbox", value, checked: selected.includes(value), onChange: toggle }), userText(value)))),
+      hint(error ? `Only the top ${count(values.length)} values were searched, so type the whole value. ${error.message}`
+        : hasMore && text ? "Searching…"
+        : matches.length > SHOWN_VALUES ? `These are the top ${SHOWN_VALUES} values. Search to find the others.`
+        : matches.length === 0 && `No ${text ? "matching " : ""}values in this period`),
+    ];
+  }
+
+  render({ view }, { isOpen, listing, text }) {
+    const current = this.#isCurrent(listing) ? listing : {};
     return element("details", { id: "add-filter", onToggle: ({ target }) => this.setState({ isOpen: target.open, listing: undefined }) },
       element("summary", {}, "Add a filter"),
       element("form", { onSubmit: (event) => this.#apply(event) },
         element("div", { class: "controls" },
-          select({ "aria-label": "Label" }, labelsOf(view.metric).map((name) => [name]), this.#label, (label) => this.setState({ label })),
-          select({ "aria-label": "Operator" }, [["is"], ["is not"]], operator, (selected) => this.setState({ operator: selected })),
+          select({ "aria-label": "Filter by" }, dimensionsOf(view).map((name) => [name]), this.#label, (label) => this.setState({ label })),
+          select({ "aria-label": "Operator" }, this.#operators.map((name) => [name]), this.#operator, (operator) => this.setState({ operator })),
+          isOpen && element("input", {
+            type: "search", "aria-label": "Search values", placeholder: "Search values", autocomplete: "off",
+            value: text, onInput: ({ target }) => this.setState({ text: target.value }),
+          }),
           element("button", {}, "Apply")),
-        element("div", { class: "values", role: "group", "aria-label": "Values" },
-          rows?.length === 0 ? "No values in this period" : choices ?? error?.message ?? "Loading…")));
+        current.values ? this.#choices(current) : hint(current.error?.message ?? "Loading…")));
   }
 }
