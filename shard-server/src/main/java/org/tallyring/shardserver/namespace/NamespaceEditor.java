@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.namespace.Namespaces;
@@ -19,6 +20,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.query.usual.UsualHistory;
 import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.NamespaceStore;
@@ -334,14 +336,34 @@ public final class NamespaceEditor {
         });
   }
 
-  /** Adds a threshold rule, or replaces the rule with the same name. */
+  /**
+   * Adds a threshold rule, or replaces the rule with the same name. A rule that differs only in
+   * spelling out its defaults is no change, because a change ends the rule's incidents.
+   */
   public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
     return changeRules(
         name,
         stored -> {
           int index = indexOf(stored.getRulesList(), rule.getName());
-          return index < 0 ? stored.addRules(rule) : stored.setRules(index, rule);
+          if (index < 0) {
+            return stored.addRules(rule);
+          }
+          ThresholdRule current = stored.getRules(index);
+          if (current.equals(rule) || !withDefaults(current).equals(withDefaults(rule))) {
+            return stored.setRules(index, rule);
+          }
+          // It may spell out a setting that its kind of rule does not have.
+          RuleChecks.check(stored.clone().setRules(index, rule).build());
+          return stored;
         });
+  }
+
+  private static ThresholdRule withDefaults(ThresholdRule rule) {
+    return rule.toBuilder()
+        .setRecovery(Rules.reportsRecovery(rule))
+        .setRearmBelow(Rules.rearmBelow(rule))
+        .setWeeks(rule.hasWeeks() ? rule.getWeeks() : UsualHistory.DEFAULT_WEEKS)
+        .build();
   }
 
   public CompletableFuture<NamespaceDefinition> deleteRule(String name, String rule) {

@@ -95,6 +95,18 @@ record Observations(
     return owner != null
         && range.getServing()
         && responds(owner.getId())
-        && !owner.getUnwritableRangesList().contains(rangeId);
+        && !owner.getUnwritableRangesList().contains(rangeId)
+        && !isOutOfDisk(owner.getId());
+  }
+
+  /**
+   * A shard rejects increments at the reserve of the disks, while its bookies are still writable.
+   */
+  private boolean isOutOfDisk(String shardId) {
+    return reports
+        .getOrDefault(shardId, GetStatusResponse.getDefaultInstance())
+        .getProblemsList()
+        .stream()
+        .anyMatch(problem -> problem.getCode().equals(Problem.OUT_OF_DISK.name()));
   }
 }

@@ -258,4 +258,24 @@ class ThresholdRulesTest {
     assertThat(Errors.reasonOf(failureOf(() -> editor.deleteRule("nowhere", "a"))))
         .isEqualTo(ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
   }
+
+  @Test
+  void spellingOutTheDefaultsOfARuleChangesNothing() {
+    ThresholdRule total = rule("a").setTotal(true).build();
+    ThresholdRule spike = rule("b").setAboveUsual(3).build();
+    editor.setRule("shop", total).join();
+    NamespaceDefinition stored = editor.setRule("shop", spike).join();
+
+    for (ThresholdRule.Builder same :
+        List.of(
+            total.toBuilder().setRecovery(true),
+            total.toBuilder().setRearmBelow(10),
+            spike.toBuilder().setRecovery(false).setWeeks(4))) {
+      assertThat(editor.setRule("shop", same.build()).join()).isEqualTo(stored);
+    }
+    assertThat(failureOf(() -> editor.setRule("shop", total.toBuilder().setWeeks(4).build())))
+        .hasMessageContaining("weeks");
+    assertThat(editor.setRule("shop", total.toBuilder().setRecovery(false).build()).join())
+        .isNotEqualTo(stored);
+  }
 }

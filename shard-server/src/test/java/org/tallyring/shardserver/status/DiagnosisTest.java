@@ -281,4 +281,12 @@ final class DiagnosisTest {
     maintenance.clearHoldingShards().setStorageFormat(11);
     assertStatus("degraded", "", "RELEASE_TOO_OLD[b]", "REBALANCING[]", "MIXED_VERSIONS[]");
   }
+
+  @Test
+  void noRangeIsWritableWhileFullDisksRejectIncrements() {
+    reports.replaceAll((id, report) ->
+        report.toBuilder().addProblems(Problem.OUT_OF_DISK.of("increments are rejected")).build());
+
+    assertThat(status().getRangesWritable()).isZero();
+  }
 }
