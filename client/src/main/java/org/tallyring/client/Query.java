@@ -141,7 +141,7 @@ public final class Query {
     return with(request.toBuilder().setContains(Arguments.key(part)));
   }
 
-  /** Reads only keys that contain a string, ignoring case. */
+  /** Reads only keys that contain a string, ignoring case and accents. */
   public Query search(String part) {
     return with(request.toBuilder().setSearchBytes(Arguments.key(part)));
   }

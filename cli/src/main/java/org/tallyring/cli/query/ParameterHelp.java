@@ -39,7 +39,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "offset" ->
           new ParameterHelp("N", "Skip this many rows: 500 starts at rank 501. Default: 0.");
       case "prefix" -> new ParameterHelp("TEXT", "Read only keys that start with this string.");
-      case "search" -> new ParameterHelp("TEXT", "Like --contains, but ignoring case.");
+      case "search" -> new ParameterHelp("TEXT", "Like --contains, but ignoring case and accents.");
       case "contains" -> new ParameterHelp("TEXT", "Read only keys that contain this string.");
       case "except" ->
           new ParameterHelp(

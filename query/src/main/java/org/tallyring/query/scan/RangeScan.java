@@ -1,5 +1,6 @@
 package org.tallyring.query.scan;
 
+import com.google.common.base.CharMatcher;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
@@ -104,9 +105,11 @@ public final class RangeScan {
             || searchForm(new String(key, StandardCharsets.UTF_8)).contains(search));
   }
 
-  /** An accent may be part of its letter, or follow it as in the file names of macOS. */
+  /** Drops case and accents. Other marks, such as those of Japanese, are part of their letters. */
   private static String searchForm(String text) {
-    return Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
+    String decomposed = Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFD);
+    return Normalizer.normalize(
+        CharMatcher.inRange('\u0300', '\u036f').removeFrom(decomposed), Normalizer.Form.NFC);
   }
 
   /**
