@@ -11,10 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -22,17 +19,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.driver.ClusterApi;
+import org.tallyring.systemtests.driver.ShiftedClock;
 import org.tallyring.systemtests.driver.Tally;
-import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
-import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
-import org.tallyring.testkit.Waits;
 
 /** Steps the wall clock of a real standalone. */
 @Tag(Tier.CLUSTERS)
@@ -51,11 +45,7 @@ final class WrongClockIT {
 
   @BeforeAll
   static void compileLibrary() {
-    Prerequisites.require(OS.LINUX.isCurrentOs(), "shifting the clock of a process needs Linux");
-    Prerequisites.programs("gcc");
-    Path source = BuildPaths.root().resolve("system-tests/src/test/resources/shifted-clock.c");
-    List<String> command = List.of("gcc", "-shared", "-fPIC", "-o", "clock.so", source.toString());
-    assertThat(processes.startProgram("gcc", command, Map.of()).awaitExit(Waits.TIMEOUT)).isZero();
+    ShiftedClock.compile(processes);
   }
 
   @AfterEach
@@ -150,23 +140,7 @@ final class WrongClockIT {
   }
 
   private TallyProcess start(String data) {
-    Path jar = BuildPaths.jar();
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(Processes.startOptions(jar));
-    Collections.addAll(command, "-Xmx512m", "-XX:TieredStopAtLevel=1", "-jar", jar.toString());
-    Collections.addAll(command, "standalone", "--data=" + data, "--ranges=4", "--port=" + port);
-    TallyProcess server =
-        processes.startProgram(
-            "standalone",
-            command,
-            Map.of(
-                "LD_PRELOAD",
-                processes.directory().resolve("clock.so").toString(),
-                "CLOCK_SHIFT",
-                shiftFile.toString()));
-    server.awaitOutput("tallyring is ready", Waits.TIMEOUT);
-    return server;
+    return ShiftedClock.start(processes, shiftFile, data, port);
   }
 
   private void createShop() {

@@ -24,11 +24,8 @@ record UsageResource(ForwardedAdminService admin) {
   /** Heap and disk by namespace, metric and kind. */
   private CompletableFuture<RestResponse> usage(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of("namespace", "limit"));
-    GetUsageRequest.Builder request = GetUsageRequest.newBuilder();
-    String namespace = parameters.text("namespace");
-    if (namespace != null) {
-      request.addNamespaces(namespace);
-    }
+    GetUsageRequest.Builder request =
+        GetUsageRequest.newBuilder().addAllNamespaces(parameters.names("namespace"));
     Integer limit = parameters.number("limit", ErrorReason.ERROR_REASON_BAD_PARAMETER, "1..100");
     if (limit != null) {
       request.setLimit(limit);

@@ -4,16 +4,17 @@ import { namespacePath, request, revokesData } from "./api/http.js";
 import { isAdmin } from "./api/session.js";
 import { count } from "./format/numbers.js";
 import { formatTime } from "./format/times.js";
-import { NEW_RULE, ruleFields, ruleOf, ruleValues } from "./panels/rule-form.js";
+import { NEW_RULE, reportsRecovery, RULE_FIELD_NAMES, ruleFields, ruleOf, ruleValues } from "./panels/rule-form.js";
 import { AlertFeed, keyLink, recentAlerts } from "./panels/threshold-events.js";
 import { Component, h as element } from "./preact.js";
-import { placeholderRow, ruledTable, scrolling, userText } from "./ui/cells.js";
+import { hint, placeholderRow, ruledTable, scrolling, userText } from "./ui/cells.js";
 import { ConfirmButton } from "./ui/confirm-button.js";
 import { poll } from "./ui/polling.js";
 import { loadContext, main, showPage } from "./ui/shell.js";
 
 const REFRESH_MILLIS = 5000;
 const SHOWN_FIRINGS = 10;
+const NAME = /^[a-z0-9][a-z0-9_-]*$/;
 
 const localTime = (time, namespace) => formatTime(time, namespace.time_zone ?? "UTC", "dateAndClock");
 
@@ -33,7 +34,7 @@ function condition(rule) {
     rule.weeks && `; compares with ${rule.weeks} weeks`,
     rule.rearm_below && `; re-arms below ${count(rule.rearm_below)}`,
     rule.max_age && `; ignores windows older than ${rule.max_age}`,
-    rule.recovery && "; reports the recovery",
+    reportsRecovery(rule) && "; reports the recovery",
   ];
 }
 
@@ -45,6 +46,20 @@ function deliveryState(webhook, namespace) {
   ];
 }
 
+/** A filter keeps the name of a removed rule, so that the webhook does not get all other alerts instead. */
+const isSilent = (webhook, rules) => webhook.rules?.length > 0 && !rules.some(({ name }) => webhook.rules.includes(name));
+
+function ruleFilter(webhook, rules) {
+  const names = webhook.rules?.map((name) => (rules.some((rule) => rule.name === name) ? name : `${name} (removed)`));
+  return element("small", { class: isSilent(webhook, rules) && "down" },
+    names?.length > 0 ? `Only the rules: ${names.join(", ")}.` : "All rules.", isSilent(webhook, rules) && " It receives no alerts.");
+}
+
+const removalWarnings = (rule, { rules, webhooks }) => webhooks.filter((webhook) => webhook.rules?.includes(rule.name)).map((webhook) =>
+  element("p", {}, isSilent(webhook, rules.filter((other) => other !== rule))
+    ? `The webhook ${webhook.name} will receive no alerts, because its filter has no other rule.`
+    : `The filter of the webhook ${webhook.name} names this rule.`));
+
 const RULES = {
   noun: "rule",
   plural: "rules",
@@ -55,7 +70,10 @@ const RULES = {
   newValues: NEW_RULE,
   valuesOf: ruleValues,
   fields: ruleFields,
+  fieldNames: RULE_FIELD_NAMES,
   bodyOf: ruleOf,
+  editWarning: "Saving any change ends the rule's open incidents without a message, so it can fire for them again.",
+  removalWarnings,
 };
 
 const WEBHOOKS = {
@@ -64,12 +82,15 @@ const WEBHOOKS = {
   collection: "webhooks",
   title: "Webhooks",
   headings: ["URL", "Delivery"],
-  cells: (webhook, namespace) => [prose(webhook.url), prose(deliveryState(webhook, namespace))],
+  cells: (webhook, { namespace, rules }) => [prose(webhook.url, ruleFilter(webhook, rules)), prose(deliveryState(webhook, namespace))],
   newValues: {},
-  valuesOf: ({ name, url }) => ({ name, url }),
-  fields: () => [{ name: "url", label: "URL", type: "url", required: true, placeholder: "http://127.0.0.1:8080/alerts" }],
+  valuesOf: ({ name, url, rules = [] }) => ({ name, url, rules: rules.join(", ") }),
+  fields: () => [
+    { name: "url", label: "URL", type: "url", required: true, placeholder: "http://127.0.0.1:8080/alerts" },
+    { name: "rules", label: "Rules, separated by commas", placeholder: "all" },
+  ],
   // A PUT replaces the settings that the form lacks.
-  bodyOf: ({ url }, { rules, format } = {}) => ({ url, rules, format }),
+  bodyOf: ({ url, rules }, { format } = {}) => ({ url, rules: rules.split(/[\s,]+/).filter(Boolean), format }),
 };
 
 const fetchList = (namespace, collection, signal) => request(`${namespacePath(namespace.name, collection)}?numbers=text`, { signal });
@@ -107,13 +128,28 @@ class Editor extends Component {
     this.setState({ values: this.props.kind.newValues, isEditing: false });
   }
 
+  /** The server's error starts with the name of a property, such as `rule.limit`. */
+  #withLabel(message) {
+    return message.replace(/^(?:rule\.|webhook\.)?(\w+?)(_millis)?:/, (whole, property, millis) => {
+      const names = this.props.kind.fieldNames?.[property] ?? [property];
+      const field = names.map((wanted) => this.#fields.find(({ name }) => name === wanted)).find(Boolean);
+      return field ? `${field.label}${millis ? ", in milliseconds" : ""}:` : whole;
+    });
+  }
+
   async #save(event) {
     event.preventDefault();
     const { kind, namespace, report } = this.props;
-    const { isEditing, original } = this.state;
+    const { isEditing, isSaving, original } = this.state;
+    if (isSaving) {
+      return;
+    }
     const { name, ...values } = Object.fromEntries(this.#fields.map((field) => [field.name, field.value]));
     this.setState({ isSaving: true });
     try {
+      if (!NAME.test(name)) {
+        throw new Error(`Name: ${name} (expected: lowercase letters, digits, "_" and "-", starting with a letter or a digit)`);
+      }
       // The table may be several seconds old.
       const existing = (await fetchList(namespace, kind.collection))[kind.plural].find((item) => item.name === name);
       if (existing && !isEditing) {
@@ -127,17 +163,19 @@ class Editor extends Component {
       this.#reset();
       report(`Saved the ${kind.noun} ${name}.${secret ? ` Its signing secret is ${secret}` : ""}`);
     } catch (failure) {
-      report(failure.message, "error");
+      report(this.#withLabel(failure.message), "error");
     }
     this.setState({ isSaving: false });
   }
 
-  async #test(name) {
+  async #test(webhook) {
+    const { name } = webhook;
     this.setState(({ testing }) => ({ testing: [...testing, name] }));
     const { delivered, failure } = await this.#send("POST", [name, "test"], {}).catch((error) => ({ failure: error.message }));
     this.setState(({ testing }) => ({ testing: testing.filter((other) => other !== name) }));
     if (delivered) {
-      this.props.report(`Delivered a test message to ${name}.`);
+      this.props.report(`Delivered a test message to ${name}.${
+        isSilent(webhook, this.props.rules) ? " It receives no alerts, because the rules of its filter were removed." : ""}`);
     } else {
       this.props.report(`The test message to ${name} was not delivered: ${failure}`, "error");
     }
@@ -148,16 +186,16 @@ class Editor extends Component {
     const { name } = item;
     const isTesting = this.state.testing.includes(name);
     return element("td", {}, element("div", { class: "controls actions" },
-      kind === WEBHOOKS && element("button", { "aria-label": `Test ${name}`, disabled: isTesting, onClick: () => this.#test(name) },
+      kind === WEBHOOKS && element("button", { "aria-label": `Test ${name}`, "aria-disabled": isTesting, onClick: () => isTesting || this.#test(item) },
         isTesting ? "Testing…" : "Test"),
       element("button", { "aria-label": `Edit ${name}`, onClick: () => this.#edit(item) }, "Edit"),
       element(ConfirmButton, {
         text: "Remove", label: `Remove ${name}`, question: `Remove the ${kind.noun} ${name}?`, confirmation: "Remove permanently",
         action: () => this.#send("DELETE", [name]).then(() => report(`Removed ${name}.`)),
-      })));
+      }, kind.removalWarnings?.(item, this.props))));
   }
 
-  render({ kind, items, namespace, canChange }, { isEditing, isSaving }) {
+  render({ kind, canChange, [kind.plural]: items }, { isEditing, isSaving }) {
     const onInput = ({ target: { name, value } }) => this.setState(({ values }) => ({ values: { ...values, [name]: value } }));
     const actionsHeading = canChange && element("th", { scope: "col" }, element("span", { class: "visually-hidden" }, "Actions"));
     const headings = ["Name", ...kind.headings, actionsHeading].filter(Boolean);
@@ -165,11 +203,12 @@ class Editor extends Component {
       element("h2", {}, kind.title),
       scrolling(kind.title, ruledTable(`${kind.noun}-rows`, headings,
         items.map((item) => element("tr", { key: item.name },
-          element("th", { scope: "row" }, item.name), kind.cells(item, namespace), canChange && this.#actions(item))),
+          element("th", { scope: "row" }, item.name), kind.cells(item, this.props), canChange && this.#actions(item))),
         items.length === 0 && placeholderRow(`No ${kind.plural}`, headings.length))),
       canChange && element("form", { id: kind.noun, class: "fields", onInput, onSubmit: (event) => this.#save(event) },
         this.#fields.map(formField),
-        element("button", { class: "primary", disabled: isSaving }, `${isEditing ? "Save" : "Add"} ${kind.noun}`),
+        isEditing && kind.editWarning && hint(kind.editWarning),
+        element("button", { class: "primary", "aria-disabled": isSaving }, `${isEditing ? "Save" : "Add"} ${kind.noun}`),
         isEditing && element("button", { type: "button", onClick: () => this.#reset() }, "Stop editing")));
   }
 }
@@ -236,13 +275,13 @@ class AlertsPage extends Component {
   };
 
   render(props, { loaded: { namespace, canChange, rules, webhooks } = {}, open, warning, outcome }) {
-    const editor = (kind, items) => element(Editor, { kind, items, namespace, canChange, report: this.#report });
+    const editor = (kind) => element(Editor, { kind, rules, webhooks, namespace, canChange, report: this.#report });
     return main({ warning },
       element("h1", {}, "Alerts"),
       element("p", { class: "muted" },
         "A rule fires once each time a count rises above its threshold, or drops below it. Webhook delivery is retried for up to 24 hours."),
       namespace && element("div", { key: namespace.name, class: "columns" },
-        element("div", {}, incidentCard(open, namespace), editor(RULES, rules), canChange && editor(WEBHOOKS, webhooks)),
+        element("div", {}, incidentCard(open, namespace), editor(RULES), canChange && editor(WEBHOOKS)),
         recentAlerts({ alerts: this.#alerts, namespace }, SHOWN_FIRINGS)),
       element("p", { id: "outcome", role: "status", class: outcome?.style }, outcome?.text,
         outcome && element("button", { class: "quiet dismiss", "aria-label": "Dismiss", onClick: () => this.setState({ outcome: undefined }) })));

@@ -6,17 +6,17 @@ import { formatTime } from "./format/times.js";
 import { problems, statusDetails } from "./panels/cluster-status.js";
 import { ring } from "./panels/ring.js";
 import { loadStorage, rejectionCard, storageTable } from "./panels/storage.js";
-import { addSample, writeCharts } from "./panels/write-charts.js";
+import { addSample, STATUS_MILLIS, writeCharts } from "./panels/write-charts.js";
 import { Component, h as element } from "./preact.js";
 import { hint, numberCell, numberHeading, placeholder, ruledTable, scrolling } from "./ui/cells.js";
-import { poll } from "./ui/polling.js";
+import { pause, poll } from "./ui/polling.js";
 import { loadSession, main, showPage } from "./ui/shell.js";
 
 const TOPOLOGY_MILLIS = 2000;
 
 /** These requests reach every shard. */
-const STATUS_MILLIS = 3000;
 const STATISTICS_MILLIS = 10_000;
+const TYPING_MILLIS = 350;
 const SHOWN_DECISIONS = 8;
 
 const figure = (value) => numberCell(value === undefined ? "–" : count(value));
@@ -89,7 +89,7 @@ class ClusterPage extends Component {
   }
 
   #watchStorage(filter) {
-    this.#watch("storage", (signal) => loadStorage(filter, signal));
+    this.#watch("storage", (signal) => pause(filter ? TYPING_MILLIS : 0).then(() => loadStorage(filter, signal)));
   }
 
   async #loadHealth(signal) {
@@ -112,8 +112,8 @@ class ClusterPage extends Component {
           element("section", { id: "storage", class: "card" },
             element("h2", {}, "Memory and disk"),
             element("input", {
-              id: "storage-filter", type: "search", "aria-label": "Show one namespace", placeholder: "Namespace", autocomplete: "off",
-              onChange: ({ target }) => this.#watchStorage(target.value),
+              id: "storage-filter", type: "search", "aria-label": "Search namespaces", placeholder: "Search namespaces", autocomplete: "off",
+              onInput: ({ target }) => this.#watchStorage(target.value.trim().toLowerCase()),
             }),
             storage.value && storageTable(storage.value),
             errorOf(storage))),

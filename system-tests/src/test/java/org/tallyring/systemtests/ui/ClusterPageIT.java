@@ -107,4 +107,43 @@ final class ClusterPageIT {
     assertThat(tab.find("#range-rows tr").nth(2)).containsText("read-only");
     assertThat(tab.find("#range-rows td:last-child").nth(2)).hasText("0");
   }
+
+  @Test
+  void theTimeWithoutAStatusIsAGapInTheCharts() {
+    tab.page().clock().install();
+    tab.open(site.url("/cluster"));
+    assertThat(tab.find("#rate")).hasText("measuring\u2026");
+
+    for (int millis : new int[] {3_000, 180_000, 3_000}) {
+      tab.page().waitForResponse("**/v1/status", () -> tab.page().clock().fastForward(millis));
+    }
+
+    Locator chart = tab.find(".chart").first();
+    await()
+        .pollInSameThread()
+        .untilAsserted(() -> {
+          chart.hover();
+          assertThat(chart.locator(".tooltip").textContent()).endsWith("\u2013 increments/s");
+        });
+  }
+
+  @Test
+  void theUsageHasTheColumnsOfTheCliAndFiltersByAPartOfTheName() {
+    List<String> names = List.of("ui-part-a", "ui-part-b");
+    for (String name : names) {
+      site.define("{\"name\": \"%s\", \"metrics\": [\"clicks\"]}".formatted(name));
+      site.record(name, "clicks", "lamp", 1);
+    }
+    tab.open(site.url("/cluster"));
+    assertThat(tab.find("#storage thead")).containsText("HeapDisk");
+    assertThat(tab.find("#storage .scroll")).hasCSS("max-height", "none");
+
+    tab.find("#storage-filter").fill("I-PART");
+    assertThat(tab.find("#storage-rows .group")).hasCount(2);
+    assertThat(tab.find("#storage-rows .group th").allTextContents())
+        .containsExactlyInAnyOrderElementsOf(names);
+
+    tab.find("#storage-filter").fill("no such name");
+    assertThat(tab.find("#storage-rows")).hasText("No namespace matches.");
+  }
 }

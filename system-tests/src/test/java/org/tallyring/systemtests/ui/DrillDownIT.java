@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -106,10 +107,11 @@ final class DrillDownIT {
   }
 
   @Test
-  void aSearchIgnoresSurroundingSpacesAndTheFormOfAccents() {
+  void aSearchIgnoresSurroundingSpacesAndAccents() {
     site.define("{\"name\": \"ui-accents\", \"metrics\": [\"clicks\"]}");
     site.record("ui-accents", "clicks", "lamp", 5);
     site.record("ui-accents", "clicks", "caf\u00e9", 2);
+    site.record("ui-accents", "clicks", "Cr\u00e8me br\u00fbl\u00e9e", 1);
     site.api().awaitFreshRankings("ui-accents", "clicks");
     tab.open(site.url("/?namespace=ui-accents"));
 
@@ -117,6 +119,9 @@ final class DrillDownIT {
 
     tab.assertRows(ROWS, RANK_KEY_COUNT, List.of("2|caf\u00e9|2"));
     assertThat(tab.field("Search keys")).hasValue("cafe\u0301 ");
+
+    tab.field("Search keys").fill("creme brulee");
+    tab.assertRows(ROWS, RANK_KEY_COUNT, List.of("3|Cr\u00e8me br\u00fbl\u00e9e|1"));
   }
 
   @Test
@@ -225,5 +230,49 @@ final class DrillDownIT {
     tab.find("#series summary").click();
     assertThat((Number) tab.find("#points").evaluate("rows => rows.getBoundingClientRect().right"))
         .matches(right -> right.doubleValue() <= 390);
+  }
+
+  private static void openRefunds(String target) {
+    if (!site.hasNamespace("ui-refunds")) {
+      site.define(
+          """
+          {"name": "ui-refunds", "metrics": [{"name": "sales", "labels": ["shop"]}, "unused"]}
+          """);
+      site.record(
+          "ui-refunds",
+          List.of(
+              event("sales", "lamp", 1, 100),
+              sale("lamp", "north", 125),
+              sale("desk", "south", -25)));
+      site.api().awaitFreshRankings("ui-refunds", "sales");
+    }
+    tab.open(site.url(target + "&namespace=ui-refunds"));
+  }
+
+  private static Map<String, Object> sale(String key, String shop, int delta) {
+    Map<String, Object> sale = new HashMap<>(event("sales", key, delta, 3));
+    sale.put("labels", Map.of("shop", shop));
+    return sale;
+  }
+
+  @Test
+  void anOldKeyWithoutEarlierCountsChangesFromZero() {
+    openRefunds("/?days=7");
+    assertThat(tab.find("[data-key=lamp] .change")).hasText("from 0");
+  }
+
+  @Test
+  void aNegativeValueHasANegativeShareOrNone() {
+    openRefunds("/?days=7");
+    tab.assertRows("[data-value]", "td", List.of("125|125.0%", "-25|-25.0%"));
+
+    openRefunds("/key?days=7&key=desk");
+    tab.assertRows("[data-value]", "td", List.of("-25|"));
+  }
+
+  @Test
+  void aKeyCanBeDeletedFromThePageOfAnEmptyMetric() {
+    openRefunds("/key?key=lamp&metric=unused");
+    assertThat(tab.button("Delete key")).isVisible();
   }
 }

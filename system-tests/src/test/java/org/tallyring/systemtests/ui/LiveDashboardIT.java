@@ -8,10 +8,14 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Route;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,6 +38,7 @@ final class LiveDashboardIT {
     site.define("{\"name\": \"ui-live\", \"metrics\": [\"clicks\"]}");
     tab.open(site.url("/?namespace=ui-live"));
     assertThat(tab.find("#empty")).containsText("--namespace ui-live --metric clicks");
+    assertThat(tab.find("#empty")).containsText("deploy/bin/tally record");
     tab.assertAccessible();
 
     site.record("ui-live", "clicks", "oak-desk", 2);
@@ -120,8 +125,18 @@ final class LiveDashboardIT {
     tab.open(site.url("/?namespace=ui-cutoff&days=7"));
 
     assertThat(tab.find("#tiles strong")).hasText("180");
-    assertThat(tab.find("#tiles small").textContent()).isEqualTo("−11.2% vs. the earlier period");
-    assertThat(tab.find("#tiles .change")).hasAttribute("title", "166 compared with 187");
+    assertThat(tab.find("#tiles small").textContent()).isEqualTo("−11.2% 166 vs. 187");
+    assertThat(tab.find("#ranking-rows td:has(.change)")).hasText("−11.2% 166 vs. 187");
+    DateTimeFormatter date = DateTimeFormatter.ofPattern("MMM d", Locale.US);
+    LocalDate today = LocalDate.now(ZoneOffset.UTC);
+    for (String panel : List.of("#tiles", "#ranking")) {
+      assertThat(tab.find(panel + " .hint"))
+          .hasText(
+              Pattern.compile(
+                  "compares %s,.* with %s,"
+                      .formatted(
+                          date.format(today.minusDays(6)), date.format(today.minusDays(13)))));
+    }
     assertThat(tab.find("#ranking-head")).containsText("Change before ");
   }
 

@@ -2,12 +2,14 @@ package org.tallyring.systemtests.ui;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.RequestOptions;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.testkit.Tier;
 
 /** Forms keep what the user enters, and change only the object that the page shows. */
@@ -317,5 +320,173 @@ final class PageStateIT {
     }
 
     assertThat(tab.find("#namespace")).hasValue("ui-shop");
+  }
+
+  private static void awaitIncident(String namespace) {
+    await().until(() -> get(namespace + "/incidents").path("incidents").size() == 1);
+  }
+
+  @Test
+  void anUnchangedRuleOnATotalKeepsItsIncident() {
+    define("ui-resave");
+    put("ui-resave/thresholds/all", "{\"window\": \"day\", \"limit\": 5, \"total\": true}");
+    site.record("ui-resave", "clicks", "lamp", 9);
+    awaitIncident("ui-resave");
+    long revision = revision("ui-resave");
+    tab.open(site.url("/alerts?namespace=ui-resave"));
+
+    tab.field("Edit all").click();
+    tab.button("Save rule").click();
+
+    assertThat(tab.find("#outcome")).hasText("Saved the rule all.");
+    assertThat(revision("ui-resave")).isEqualTo(revision);
+    assertThat(get("ui-resave/thresholds").findValues("recovery")).isEmpty();
+    assertThat(tab.find("#incident-rows th")).hasText("all");
+  }
+
+  private static long revision(String namespace) {
+    site.awaitLatestDefinition(namespace);
+    return site.api()
+        .admin()
+        .listNamespaces(ListNamespacesRequest.newBuilder().addNames(namespace).build())
+        .getNamespaces(0)
+        .getRevision();
+  }
+
+  @Test
+  void theFormSaysWhatAChangeEndsAndNamesItsOwnFields() {
+    define("ui-fields");
+    put("ui-fields/thresholds/busy", "{\"window\": \"day\", \"limit\": 50, \"key\": \"lamp \"}");
+    openAlerts("ui-fields");
+
+    tab.field("Edit busy").click();
+    assertThat(tab.find("#rule")).containsText("ends the rule's open incidents");
+    assertThat(tab.find("#rule-rows bdi").textContent()).isEqualTo("\u201clamp \u201d");
+    tab.find("#rule [name=threshold]").fill("0");
+    tab.button("Save rule").press("Enter");
+    assertThat(tab.find("#outcome")).hasText("Threshold: 0 (expected: more than 0)");
+    assertThat(tab.button("Save rule")).isFocused();
+
+    tab.button("Stop editing").click();
+    tab.find("#rule [name=name]").fill("Hot Key");
+    tab.find("#rule [name=threshold]").fill("1");
+    tab.button("Add rule").click();
+    assertThat(tab.find("#outcome")).containsText("Name: Hot Key (expected: lowercase letters");
+  }
+
+  @Test
+  void aWebhookShowsItsRulesAndRemovingOneWarns() {
+    define("ui-filtered");
+    put("ui-filtered/thresholds/hot", RULE);
+    put(
+        "ui-filtered/webhooks/chat",
+        "{\"url\": \"%s\", \"rules\": [\"hot\"]}".formatted(site.url("/missing")));
+    openAlerts("ui-filtered");
+    assertThat(tab.find("#webhook-rows")).containsText("Only the rules: hot");
+
+    tab.field("Remove hot").click();
+    assertThat(tab.find("dialog")).containsText("The webhook chat will receive no alerts");
+    tab.button("Remove permanently").click();
+    assertThat(tab.find("#webhook-rows")).containsText("hot (removed). It receives no alerts.");
+    tab.page()
+        .route(
+            "**/test",
+            route -> route.fulfill(new Route.FulfillOptions().setBody("{\"delivered\": true}")));
+    tab.field("Test chat").click();
+    assertThat(tab.find("#outcome")).containsText("It receives no alerts");
+
+    tab.field("Edit chat").click();
+    assertThat(tab.find("#webhook [name=rules]")).hasValue("hot");
+    tab.find("#webhook [name=rules]").clear();
+    tab.button("Save webhook").click();
+    assertThat(tab.find("#webhook-rows")).containsText("All rules");
+  }
+
+  @Test
+  void recentAlertsAreLoadingOrUnknownUntilTheStreamOpens() {
+    define("ui-stream");
+    List<Route> held = hold("**/v1/events?*");
+    openAlerts("ui-stream");
+    assertThat(tab.find("#firing-list")).hasText("Loading\u2026");
+
+    tab.page().waitForCondition(() -> !held.isEmpty());
+    held.getFirst().fulfill(new Route.FulfillOptions().setStatus(503));
+    assertThat(tab.find("#firing-list")).containsText("Cannot load the alerts.");
+
+    tab.page().unrouteAll();
+    assertThat(tab.find("#firing-list")).hasText("No rule has fired.");
+  }
+
+  @Test
+  void aDeletedKeyLeavesTheRecentAlertsOfAPhone() {
+    String rule = "a-rule-with-a-name-that-is-much-wider-than-the-screen-of-a-phone";
+    String key = "https://shop.example/catalog/" + "furniture/".repeat(12);
+    define("ui-erased");
+    put("ui-erased/thresholds/" + rule, "{\"window\": \"all\", \"limit\": 5, \"recovery\": true}");
+    site.record("ui-erased", "clicks", "ada", 5);
+    site.record("ui-erased", "clicks", key, 5);
+    tab.page().clock().install();
+    tab.page().setViewportSize(390, 800);
+    tab.open(site.url("/alerts?namespace=ui-erased"));
+    assertThat(tab.find("#firing-list a")).hasCount(2);
+
+    assertThat(tab.page().request().delete(site.url("/v1/namespaces/ui-erased/keys?key=ada")))
+        .isOK();
+
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() -> {
+          tab.page().clock().fastForward(10_000);
+          assertThat(tab.find("#firing-list a").allTextContents()).containsExactly(key);
+        });
+    assertThat(tab.find("#incident-rows")).containsText(key);
+    assertThat(
+            tab.find("main :is(tbody :is(td, th), button, a)")
+                .evaluateAll(
+                    """
+                    all => all.filter(each => each.getBoundingClientRect().right > 378
+                      || each.scrollWidth > each.clientWidth + 1).map(each => each.textContent)
+                    """))
+        .isEqualTo(List.of());
+  }
+
+  @Test
+  void theFocusStaysNearAControlThatDisappears() {
+    tab.open(site.url("/?namespace=ui-shop&k=25"));
+
+    tab.find("#add-filter summary").click();
+    tab.find("#add-filter [value=DE]").check();
+    tab.button("Apply").press("Enter");
+    assertThat(tab.find("#add-filter summary")).isFocused();
+
+    tab.field("Remove filter: country is DE").press("Enter");
+    assertThat(tab.find("#filters")).isFocused();
+    assertThat(tab.find("#pager")).containsText("of 1,050");
+
+    tab.page().waitForDownload(() -> tab.button("Download CSV").press("Enter"));
+    assertThat(tab.button("Download CSV")).isFocused();
+
+    tab.find("#pager").getByText("Next").press("Enter");
+    assertThat(tab.find("#pager")).containsText("26\u201350");
+    assertThat(tab.find("#ranking-rows tr").first()).isInViewport();
+    assertThat(tab.find("#ranking")).isFocused();
+  }
+
+  @Test
+  void arrowKeysMakeOneHistoryEntryAndReversedDatesAreExplained() {
+    tab.open(site.url("/?namespace=ui-shop&days=7"));
+    for (int i = 0; i < 2; i++) {
+      tab.field("Period").press("ArrowDown");
+      tab.awaitLoaded();
+    }
+    assertThat(tab.field("Period")).hasValue("Last 30 days");
+
+    tab.field("From").fill("9000-01-01");
+    assertThat(tab.find("#period [role=alert]")).isVisible();
+
+    tab.page().goBack();
+    assertThat(tab.field("Period")).hasValue("Last 7 days");
+    assertThat(tab.find("#period [role=alert]")).isHidden();
   }
 }

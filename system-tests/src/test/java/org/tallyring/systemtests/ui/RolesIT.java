@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -219,5 +220,36 @@ final class RolesIT {
     tab.button("Delete permanently").click();
     assertThat(tab.find("#ranking-rows bdi")).hasText(new String[] {"lamp"});
     assertThat(client.count("clicks", "../desk")).isZero();
+  }
+
+  @Test
+  void anotherCallerInAnotherTabClearsTheSigningSecret() {
+    tab.open(origin + "/alerts");
+    signIn(admin);
+    tab.find("#webhook [name=name]").fill("chat");
+    tab.find("#webhook [name=url]").fill(shopOrigin);
+    tab.button("Add webhook").click();
+    assertThat(tab.find("#outcome")).containsText("whsec_");
+
+    Page other = tab.page().context().newPage();
+    other.navigate(origin + "/docs");
+    other.evaluate(
+        "token => import('/page/api/session.js').then(api => api.signIn(token))", reader);
+
+    assertThat(tab.find("#webhooks")).hasCount(0);
+    assertThat(tab.find("#rules")).isVisible();
+    assertThat(tab.find("body")).not().containsText("whsec_");
+  }
+
+  @Test
+  void aFailedSignOutSaysSo() {
+    tab.open(origin + "/");
+    signIn(reader);
+    assertThat(tab.find("#ranking")).containsText("lamp");
+    tab.page().route("**/v1/session", Route::abort);
+
+    tab.button("Sign out").click();
+
+    assertThat(tab.find("header [role=alert]")).containsText("You are still signed in.");
   }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.deque.html.axecore.args.AxeRunOptions;
 import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.PlaywrightException;
@@ -15,12 +16,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.tallyring.systemtests.driver.Chromium;
+import org.tallyring.systemtests.driver.Firefox;
 
 /**
  * A fresh browser tab for each test. The test fails if a script throws, the content security policy
@@ -43,12 +46,23 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
   @Override
   public void beforeEach(ExtensionContext context) {
     problems.clear();
+    openPage(Chromium.shared()::newContext);
+  }
+
+  /** Continues the test in Firefox, or skips it if that is not installed. */
+  void switchToFirefox() {
+    Firefox firefox = Firefox.shared();
+    page().context().close();
+    openPage(firefox::newContext);
+  }
+
+  private void openPage(Function<Browser.NewContextOptions, BrowserContext> browser) {
     // A zone that no namespace uses, to expose any use of the browser's time zone.
     Browser.NewContextOptions options =
         new Browser.NewContextOptions()
             .setIgnoreHTTPSErrors(true)
             .setTimezoneId("Pacific/Honolulu");
-    page = Chromium.shared().newContext(options).newPage();
+    page = browser.apply(options).newPage();
     page.onPageError(problems::add);
     page.onConsoleMessage(message -> {
       if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {

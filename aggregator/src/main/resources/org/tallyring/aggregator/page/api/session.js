@@ -4,9 +4,14 @@ import { request } from "./http.js";
 
 export const fetchSession = (signal) => request("/v1/session", { signal });
 
-export const signIn = (token) => request("/v1/session", { body: { token } });
+/** All tabs share the cookie. A message tells the others, even hidden ones, that their caller has changed. */
+export const callerChanges = new BroadcastChannel("tallyring-caller");
 
-export const signOut = () => request("/v1/session", { method: "DELETE" });
+const changeCaller = (options) => request("/v1/session", options).then(() => callerChanges.postMessage(""));
+
+export const signIn = (token) => changeCaller({ body: { token } });
+
+export const signOut = () => changeCaller({ method: "DELETE" });
 
 /** A server without authentication grants every caller the role of a peer. */
 export const hasToken = (session) => !session.may.includes("peer");

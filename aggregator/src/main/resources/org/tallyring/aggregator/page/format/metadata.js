@@ -16,6 +16,9 @@ function accuracy(response) {
   return response.standard_error ? `approximate, standard error ${percent(response.standard_error)}` : "not exact";
 }
 
+export const describeComparison = (response, zone) =>
+  `The change compares ${formatInterval(response, zone)} with ${formatInterval(response.compared, zone)}.`;
+
 export function describeResponse(response, zone) {
   return [
     formatInterval(response, zone) + (response.start === null ? "" : ` (${zone})`),

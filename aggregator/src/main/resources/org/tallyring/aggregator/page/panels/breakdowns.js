@@ -53,7 +53,8 @@ function attributeControls(by, rows, { namespace, state }) {
 function card({ by: label, rows, others, total, note }, view) {
   const { state, metric } = view;
   const isAttribute = !labelsOf(metric).includes(label);
-  const figures = (value) => [numberCell(count(value)), element("td", { class: "number muted" }, !keepsValues(metric) && percent(fraction(value, total)))];
+  const hasShares = !keepsValues(metric) && total > 0;
+  const figures = (value) => [numberCell(count(value)), element("td", { class: "number muted" }, hasShares && percent(value / total))];
   const isExpanded = state.expand === label;
   const hasOthers = Number(others ?? 0) !== 0;
   return element("section", { key: isAttribute ? "" : label, class: "card", "data-label": label },

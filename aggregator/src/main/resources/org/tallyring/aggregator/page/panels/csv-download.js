@@ -45,7 +45,7 @@ export class DownloadButton extends Component {
 
   render({ view }, { isPending, failure }) {
     return [
-      element("button", { id: "download", disabled: isPending, onClick: () => this.#download() }, "Download CSV"),
+      element("button", { id: "download", "aria-disabled": isPending, onClick: () => isPending || this.#download() }, "Download CSV"),
       failure?.view === view && element("span", { role: "alert", class: "error" }, `The download failed. ${failure.error.message}`),
     ];
   }

@@ -87,6 +87,7 @@ export async function loadRanking(view) {
     items: ranks ? page.items.map((item) => ({ ...item, rank: ranks.get(item.id) })) : page.items,
     others: others ? byKey(others) : undefined,
     comparisons: comparison?.compared && byKey(comparison),
+    comparison: comparison?.compared && comparison,
     cutoff: comparison?.compared && comparison.end !== page.response.end && comparison.end,
     points: series && completeSteps(series, view),
   };

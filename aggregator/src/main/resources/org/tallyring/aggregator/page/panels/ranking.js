@@ -2,12 +2,13 @@
 
 import { holdsEveryKey, isApproximate } from "../api/namespaces.js";
 import { curlCommand } from "../api/query.js";
+import { describeComparison } from "../format/metadata.js";
 import { count, fraction } from "../format/numbers.js";
 import { formatCutoff } from "../format/times.js";
 import { h as element } from "../preact.js";
 import { NO_PERIOD } from "../state/period.js";
 import { link, navigate } from "../state/url-state.js";
-import { bar, changeBadge, numberCell, placeholder, scrolling } from "../ui/cells.js";
+import { bar, changeBadge, comparedCounts, hint, numberCell, placeholder, scrolling } from "../ui/cells.js";
 import { CopyButton } from "../ui/clipboard.js";
 import { follows, select } from "../ui/controls.js";
 import { DownloadButton } from "./csv-download.js";
@@ -52,7 +53,8 @@ function row(item, { columns, sort, order, score }, { items, others, comparisons
     columns.map((name) => (name === sort
       ? [
         element("td", { class: score ? "number count" : "number count sorted" }, count(item.count)),
-        comparisons && numberCell(comparison?.compared ? changeBadge(comparison.count, comparison.compared.count, metric) : "–"),
+        comparisons && numberCell(comparison?.compared ? [changeBadge(comparison.count, comparison.compared.count, metric),
+          element("small", {}, comparedCounts(comparison.count, comparison.compared.count, item.count))] : "–"),
       ]
       : element("td", { class: "number included" }, count(others?.get(item.id)?.included[name] ?? "–")))));
 }
@@ -68,12 +70,24 @@ function explainEmptiness({ state, metric, period }, offset) {
     period.window !== "all" && element("a", { href: link({ ...NO_PERIOD, window: "all" }) }, "Show all time")];
 }
 
+/** The focus stays on the pager, unless that scrolls out of view. */
+function showFirstRow({ target }) {
+  const section = target.closest("section");
+  if (section.getBoundingClientRect().top < 0) {
+    section.scrollIntoView();
+    if (section.offsetHeight > innerHeight) {
+      section.focus();
+    }
+  }
+}
+
 function pager({ offset, size }, { items, keys }) {
   const page = offset / size + 1;
   const hasNext = keys === undefined ? items.length === size : offset + size < keys;
   // A link without a target stays in place, so that paging does not move the focus.
   const pageLink = (name, target, exists) => element("a", {
     class: "button", role: "link", href: exists && link({ page: target > 1 && target }), "aria-disabled": exists ? undefined : "true",
+    onClick: exists && showFirstRow,
   }, name);
   return element("div", { class: "card-foot" },
     select({ id: "page-size", "aria-label": "Rows per page" }, [...new Set([...PAGE_SIZES, size])].map((rows) => [String(rows), `${rows} rows`]),
@@ -92,6 +106,7 @@ function render(ranking, view) {
       element("thead", { id: "ranking-head" }, header(options, ranking, view)),
       element("tbody", { id: "ranking-rows" }, ranking.items.map((item) => row(item, options, ranking, view))))),
     ranking.items.length === 0 && placeholder(explainEmptiness(view, options.offset)),
+    ranking.comparison && hint(describeComparison(ranking.comparison, view.zone)),
     pager(options, ranking),
   ];
 }

@@ -16,8 +16,30 @@ const CONDITIONS = {
 };
 
 const RECOVERY = { "": "for totals and drops", true: "yes", false: "no" };
-const DECIMAL = { inputmode: "decimal", pattern: "-?[0-9]+([.][0-9]+)?", size: 8 };
+const DECIMAL = { inputmode: "decimal", pattern: "-?[0-9]+([.][0-9]+)?", size: 8, title: "A number, such as 9.99" };
 const NUMBER = { type: "number", required: true, step: "any" };
+
+/** The fields that may hold a property of a rule, where their names differ. */
+export const RULE_FIELD_NAMES = {
+  limit: ["threshold", "minimum"],
+  below: ["threshold"],
+  below_percent: ["percent"],
+  above_percent: ["percent"],
+  above_usual: ["deviations"],
+  below_usual: ["deviations"],
+  span: ["last"],
+  total: ["scope"],
+};
+
+/**
+ * Without a setting, totals, drops and percentages on a span report it.
+ *
+ * @param {Record<string, unknown>} rule
+ */
+export const reportsRecovery = (rule) =>
+  rule.recovery ??
+  (["total", "below", "below_usual", "below_percent"].some((name) => name in rule) ||
+    ("above_percent" in rule && "last" in rule));
 
 export const NEW_RULE = { kind: "limit", deviations: "4", last: "5m" };
 

@@ -1,10 +1,14 @@
 // Memory and disk per namespace, metric and kind, and the rejected increments.
 
 import { ignoring, namespacePath, prefixedUrl, request, url } from "../api/http.js";
-import { fetchNamespaces } from "../api/namespaces.js";
+import { fetchNames, fetchNamespaces } from "../api/namespaces.js";
+import { canRead, fetchSession } from "../api/session.js";
 import { bytes, count, fraction } from "../format/numbers.js";
 import { h as element } from "../preact.js";
-import { bar, hint, numberCell, numberHeading, ruledTable, scrolling } from "../ui/cells.js";
+import { bar, hint, numberCell, numberHeading, placeholderRow, ruledTable, scrolling } from "../ui/cells.js";
+
+/** The server's default limit on the namespaces of a report. */
+const MAX_MATCHES = 20;
 
 const sizeCells = (usage) => [usage.heap_bytes, usage.disk_bytes].map((size) => numberCell(size > 0 ? bytes(size) : "–"));
 
@@ -36,10 +40,18 @@ export function rejectionCard({ rejections }) {
     hint("Since each shard's start."));
 }
 
-/** @param filter the only namespace to show, or empty */
+async function usageOfMatches(filter, whole, signal) {
+  const [session, names] = await Promise.all([fetchSession(signal), fetchNames(signal)]);
+  const matches = names.filter((name) => name.includes(filter) && canRead(session, name)).sort((a, b) => a.length - b.length);
+  const usage = matches.length === 0 ? { ...whole, namespaces: [] }
+    : await request(url("/v1/usage", { namespace: matches.slice(0, MAX_MATCHES).join() }), { signal });
+  return { ...usage, namespaces_omitted: Math.max(0, matches.length - MAX_MATCHES) };
+}
+
+/** @param filter a part of the names of the namespaces to show, or empty */
 export async function loadStorage(filter, signal) {
   const whole = await request("/v1/usage", { signal });
-  const usage = filter ? await request(url("/v1/usage", { namespace: filter }), { signal }) : whole;
+  const usage = filter ? await usageOfMatches(filter, whole, signal) : whole;
   const metrics = new Map();
   // One at a time, since each request reaches every shard.
   for (const { namespace } of usage.namespaces) {
@@ -58,9 +70,10 @@ export function storageTable({ usage, metrics, definitions }) {
   const missing = usage.ranges_total - usage.ranges_included;
   return [
     scrolling("Memory and disk",
-      ruledTable("storage-rows", ["Namespace and metric", "Kind", ...["Keys", "Increments", "Memory", "History files"].map(numberHeading)], rows)),
-    hint(usage.namespaces_omitted > 0 && `Smaller namespaces omitted: ${count(usage.namespaces_omitted)}. `,
-      "A bar shows the usage of max_memory. History files are per replica. Recent counts have none: they are in memory and in the journal."),
+      ruledTable("storage-rows", ["Namespace and metric", "Kind", ...["Keys", "Increments", "Heap", "Disk"].map(numberHeading)], rows,
+        rows.length === 0 && placeholderRow("No namespace matches.", 6))),
+    hint(usage.namespaces_omitted > 0 && `Namespaces omitted: ${count(usage.namespaces_omitted)}. Search to find them. `,
+      "A bar shows the usage of max_memory. A namespace's disk size is one replica of its history files, and its estimated share of the journals and snapshots."),
     element("p", { class: "error" },
       missing > 0 && `Incomplete: ${missing} of ${usage.ranges_total} ranges are unavailable, so their keys are missing.`,
       usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`)),

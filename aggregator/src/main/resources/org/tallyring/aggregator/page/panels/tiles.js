@@ -3,18 +3,28 @@
 import { ignoring } from "../api/http.js";
 import { attributesOf, hasCount, holdsEveryKey, isApproximate, isLevel, keepsValues } from "../api/namespaces.js";
 import { MAX_INCLUDED } from "../api/query.js";
+import { describeComparison } from "../format/metadata.js";
 import { count } from "../format/numbers.js";
-import { formatCutoff, formatInterval } from "../format/times.js";
+import { formatCutoff } from "../format/times.js";
 import { h as element } from "../preact.js";
 import { filterName, filtersFor } from "../state/filters.js";
+import { defaultStep } from "../state/period.js";
 import { link } from "../state/url-state.js";
-import { changeBadge } from "../ui/cells.js";
+import { changeBadge, comparedCounts, hint } from "../ui/cells.js";
 
 /** The first filter on a label that the metric lacks. */
 const unsupportedFilter = (metric, { state, namespace }) =>
   state.where.find((filter) => filtersFor([filter], metric, namespace).length === 0);
 
 const hasTotal = (metric, view) => (holdsEveryKey(metric) || view.state.key) && !unsupportedFilter(metric, view);
+
+/** A period in progress is compared in complete buckets, and may have none yet. A series has the earlier counts even then. */
+async function isTooEarly(view, metric, { end, as_of: asOf }) {
+  const step = view.period.window ?? defaultStep(view.period);
+  const series = Date.parse(end) > Date.parse(asOf)
+    && await view.query({ metric, step, compare: view.compare }).catch(ignoring("WINDOW_NOT_RETAINED"));
+  return Boolean(series) && series.points.some((point) => (point.compared_count ?? null) !== null);
+}
 
 /** Queries the totals of several metrics at once. */
 async function loadTotals(view, [metric, ...include]) {
@@ -25,10 +35,12 @@ async function loadTotals(view, [metric, ...include]) {
     view.compare && view.query({ metric, include, compare: view.compare }).catch(ignoring("WINDOW_NOT_RETAINED")),
   ]);
   const isCut = cut?.end !== response.end;
+  const isEarly = view.compare && !cut?.compared && await isTooEarly(view, metric, response);
   return {
     response,
     totals: [metric, ...include].map((name) => [name, {
       total: of(response, name),
+      isEarly,
       comparison: cut?.compared && { current: of(isCut ? cut : response, name), earlier: of(cut.compared, name), response: cut },
     }]),
   };
@@ -70,21 +82,24 @@ function footnote(metric, figures, view) {
     return hasTotal(metric, view) ? "this period is not retained" : "heavy hitters have no total";
   }
   if (!figures.comparison) {
-    return view.compare && "the earlier period is not retained";
+    return figures.isEarly ? "too early to compare: the earlier period is retained only in longer buckets" : view.compare && "the earlier period is not retained";
   }
   const { current, earlier, response } = figures.comparison;
   if (!hasCount(earlier, metric)) {
     return keepsValues(metric) ? "no earlier value" : "no earlier counts";
   }
-  const title = `${count(current)} in ${formatInterval(response, view.zone)}, compared with ${
-    count(earlier)} in ${formatInterval(response.compared, view.zone)}`;
-  const versus = [" vs. ", element("span", { class: "earlier" }, count(earlier))];
   const cutoff = formatCutoff(response.end, view.now, view.zone);
   if (current === null) {
     return figures.total === null ? "no value in this period" : `no value ${cutoff}`;
   }
-  return [changeBadge(current, earlier, metric),
-    element("span", { title }, current === figures.total ? versus : " vs. the earlier period")];
+  return [changeBadge(current, earlier, metric), comparedCounts(current, earlier, figures.total)];
+}
+
+/** Metrics with different buckets may be compared up to different times. */
+function comparedTimes({ totals }, { zone }) {
+  const groups = Map.groupBy([...totals].filter(([, { comparison }]) => comparison),
+    ([, { comparison }]) => describeComparison(comparison.response, zone));
+  return [...groups].map(([text, members]) => hint(groups.size > 1 && `${members.map(([name]) => name).join(", ")}: `, text));
 }
 
 function render({ totals }, view) {
@@ -106,7 +121,7 @@ function render({ totals }, view) {
 export const tiles = {
   section: { id: "tiles", "aria-label": "Totals" },
   load,
-  render,
+  render: (data, view) => [render(data, view), comparedTimes(data, view)],
   hasTotals: true,
   isShown: (view) => !view.isEmpty || view.namespace.metrics.length > 1,
   inputs: (view) => [view.compare],

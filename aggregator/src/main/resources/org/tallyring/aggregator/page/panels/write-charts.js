@@ -10,6 +10,10 @@ import { LineChart } from "../ui/line-chart.js";
 /** @typedef {{ nodes: ServerNode[], millis: number, time: string }} Sample */
 
 const MAX_SAMPLES = 300;
+export const STATUS_MILLIS = 3000;
+
+/** A longer time between two samples was an outage, or the page was hidden. */
+const MAX_INTERVAL_MILLIS = 5 * STATUS_MILLIS;
 
 /**
  * @param {Sample[]} samples
@@ -42,7 +46,27 @@ function measure(before, { nodes, millis, time }) {
 }
 
 /**
- * @param {ReturnType<typeof measure>[]} measurements
+ * The chart spaces its points evenly, so a gap has one for each missed status.
+ *
+ * @param {Sample} before
+ * @param {Sample} after
+ * @returns {{ time: string, rate: string | null, latency: string | null }[]}
+ */
+function measurementsBetween(before, after) {
+  const millis = after.millis - before.millis;
+  const length = Math.min(MAX_SAMPLES, Math.round(millis / STATUS_MILLIS));
+  const timeAt = (/** @type {number} */ index) => Date.parse(after.time) - (length - 1 - index) * STATUS_MILLIS;
+  return millis <= MAX_INTERVAL_MILLIS
+    ? [measure(before, after)]
+    : Array.from({ length }, (_, index) => ({
+        time: new Date(timeAt(index)).toISOString(),
+        rate: null,
+        latency: null,
+      }));
+}
+
+/**
+ * @param {ReturnType<typeof measurementsBetween>} measurements
  * @param {"rate" | "latency"} id the figure; its value null leaves a gap
  * @param {string} unit
  * @param {string} note
@@ -50,9 +74,10 @@ function measure(before, { nodes, millis, time }) {
 function chartCard(measurements, id, unit, note) {
   const points = measurements.map((each) => ({ start: each.time, end: each.time, count: each[id], alerts: [] }));
   const last = points.at(-1);
-  const latest = last && (last.count === null ? "no writes" : `${count(last.count)} ${unit}`);
+  const isMeasured = last && measurements.at(-1)?.rate !== null;
+  const latest = isMeasured && (last.count === null ? "no writes" : `${count(last.count)} ${unit}`);
   const series = { points, step: "second", zone: "UTC", metric: { name: unit } };
-  const head = [element("h2", {}, `Write ${id}`), element("span", { id }, latest ?? "measuring…")];
+  const head = [element("h2", {}, `Write ${id}`), element("span", { id }, isMeasured ? latest : "measuring…")];
   return element(
     "section",
     { class: "card" },
@@ -64,7 +89,10 @@ function chartCard(measurements, id, unit, note) {
 
 /** @param {Sample[]} samples */
 export function writeCharts(samples) {
-  const measurements = samples.slice(1).map((sample, index) => measure(samples[index] ?? sample, sample));
+  const measurements = samples
+    .slice(1)
+    .flatMap((sample, index) => measurementsBetween(samples[index] ?? sample, sample))
+    .slice(-MAX_SAMPLES);
   return element(
     "div",
     { class: "grid" },

@@ -7,6 +7,12 @@ export const PAGE = location.pathname.slice(PREFIX.length);
 
 const listeners = [];
 
+/** Each arrow key in a closed select changes it. A run of them makes one history entry. */
+let arrowKeys;
+
+addEventListener("keydown", ({ target }) => { arrowKeys = target instanceof HTMLSelectElement ? arrowKeys ?? {} : undefined; });
+["focusout", "pointerdown", "popstate"].forEach((type) => addEventListener(type, () => { arrowKeys = undefined; }));
+
 /** The URL's parameters. `where` is a list, since it can repeat. `contains` is another name for `search`. */
 export function readState() {
   const parameters = new URLSearchParams(location.search);
@@ -19,7 +25,8 @@ export const link = (changes, path = PAGE) => prefixedUrl(path, { ...readState()
 
 export function navigate(target, { replace = false } = {}) {
   if (target !== location.pathname + location.search) {
-    history[replace ? "replaceState" : "pushState"](null, "", target);
+    history[replace || arrowKeys?.hasEntry ? "replaceState" : "pushState"](null, "", target);
+    arrowKeys &&= { hasEntry: true };
     listeners.forEach((listener) => listener());
   }
 }

@@ -1,6 +1,5 @@
 // The small parts that tables and lists share.
 
-import { keepsValues } from "../api/namespaces.js";
 import { count, percent } from "../format/numbers.js";
 import { h as element } from "../preact.js";
 
@@ -23,25 +22,28 @@ export const placeholder = (text) => element("p", { class: "placeholder" }, text
 /** A table row that stands in for missing rows. */
 export const placeholderRow = (text, columns) => element("tr", {}, element("td", { colspan: columns }, placeholder(text)));
 
-/** A key or label value, isolated from the text direction around it and truncated if it is long. */
-export const userText = (text) => element("bdi", { title: text }, text);
+/** A key or label value, isolated from the text direction around it and truncated if it is long. Quotes reveal hidden spaces. */
+export const userText = (text) => (/^\s|\s\s|\s$/.test(text)
+  ? element("bdi", { title: text, class: "quoted" }, `“${text}”`) : element("bdi", { title: text }, text));
 
 /** Content on a bar whose length is a fraction of the cell. */
 export const bar = (share, ...content) =>
   element("div", { class: "bar", style: { "--share": Math.min(1, share).toFixed(3) } }, content);
+
+/** The counts behind a change. The current one is omitted if it is the `shown` one, and not that up to an earlier time. */
+export const comparedCounts = (current, earlier, shown) =>
+  [current !== shown && ` ${count(current)}`, " vs. ", element("span", { class: "earlier" }, count(earlier))];
 
 /** The relative change between two counts that one query returned. */
 export function changeBadge(current, earlier, metric) {
   if (current === null || earlier === null) {
     return "–";
   }
-  const title = `${count(current)} compared with ${count(earlier)}`;
   const difference = Number(current) - Number(earlier);
   if (difference === 0) {
-    return element("span", { class: "change", title }, percent(0));
+    return element("span", { class: "change" }, percent(0));
   }
   const isBetter = (difference < 0) === (metric.strategy === "min");
-  const fromZero = keepsValues(metric) ? "from 0" : "new";
-  return element("span", { class: `change ${isBetter ? "up" : "down"}`, title }, Number(earlier) === 0
-    ? fromZero : (difference > 0 ? "+" : "−") + percent(Math.abs(difference / Number(earlier))));
+  return element("span", { class: `change ${isBetter ? "up" : "down"}` }, Number(earlier) === 0
+    ? "from 0" : (difference > 0 ? "+" : "−") + percent(Math.abs(difference / Number(earlier))));
 }

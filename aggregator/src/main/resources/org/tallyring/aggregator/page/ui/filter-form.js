@@ -72,6 +72,7 @@ export class FilterForm extends Component {
       // An exclusion narrows the label's earlier filters. A choice of values replaces them.
       const earlier = excludes ? this.props.view.state.where : this.#otherFilters;
       this.base.open = false;
+      this.base.querySelector("summary").focus();
       this.setState({ isOpen: false, listing: undefined });
       navigate(link({ where: [...new Set([...earlier, filter])] }));
     }

@@ -2,7 +2,7 @@
 
 import { prefixedUrl, UNAUTHENTICATED } from "../api/http.js";
 import { DEMO_USERS, fetchNames, fetchNamespaces, findNamespace, isDemo, usersNamespace } from "../api/namespaces.js";
-import { canRead, fetchSession, hasToken, signOut } from "../api/session.js";
+import { callerChanges, canRead, fetchSession, hasToken, signOut } from "../api/session.js";
 import { h as element, render } from "../preact.js";
 import { navigate, onStateChange, PAGE, readState } from "../state/url-state.js";
 import { follows, select } from "./controls.js";
@@ -20,6 +20,9 @@ let page;
 let shell = { names: [], typed: "" };
 
 function update(changes) {
+  if (shell.session && changes?.session && shell.session.caller !== changes.session.caller) {
+    location.reload();
+  }
   shell = { ...shell, ...changes };
   const { namespace } = readState();
   // With another key, Preact discards the component and all of its state.
@@ -58,7 +61,7 @@ function header(requested) {
   const showsDemo = isDemo(namespaces, name);
   // The demo's users belong to its shop, so the other pages lead back there.
   const others = PAGE === "/users" && showsDemo ? undefined : name;
-  const leave = () => signOut().then(() => location.reload(), (error) => update({ signOutError: error.message }));
+  const leave = () => signOut().then(() => location.reload(), (error) => update({ signOutError: `You are still signed in. ${error.message}` }));
   return element("header", {},
     element("a", { class: "brand", href: prefixedUrl("/") }, element("img", { src: "page/icon.svg", alt: "" }), "Tallyring"),
     selector(shell, name),
@@ -84,6 +87,7 @@ export const main = ({ warning, isSevere, isBusy }, ...content) => element("main
 export function showPage(component, props, { isPublic = false } = {}) {
   page = { component, props };
   onStateChange(() => update());
+  callerChanges.onmessage = () => location.reload();
   addEventListener(UNAUTHENTICATED, () => update({ names: [], session: undefined, context: undefined, needsToken: !isPublic }));
   update();
 }

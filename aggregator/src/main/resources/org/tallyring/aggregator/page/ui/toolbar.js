@@ -16,13 +16,21 @@ let isTyping = false;
 
 const showPeriod = (parameters, replace) => navigate(link({ ...NO_PERIOD, step: "", ...parameters }), { replace });
 
-addEventListener("popstate", () => { isTyping = false; });
+/** Lets the dates of the next period replace an invalid one that was never applied. */
+function discardDates() {
+  isTyping = false;
+  for (const input of document.querySelectorAll(".dates input")) {
+    markEntered(input, input.value);
+    input.ariaInvalid = null;
+  }
+}
+
+addEventListener("popstate", discardDates);
 
 function showPreset(selected) {
   const preset = PRESETS.find(({ name }) => name === selected);
   if (preset) {
-    // The preset's dates also replace an invalid one that was never applied.
-    document.querySelectorAll(".dates input").forEach((input) => markEntered(input, input.value));
+    discardDates();
     showPeriod(preset.period);
   }
 }
@@ -41,11 +49,12 @@ function showDates({ currentTarget }) {
 }
 
 function chip([condition, value], changes) {
-  return element("li", { key: condition + value }, element("a", { class: "chip", href: link(changes), "aria-label": `Remove filter: ${condition}${value}` },
+  const onClick = ({ target }) => target.closest("ul").focus({ preventScroll: true });
+  return element("li", { key: condition + value }, element("a", { class: "chip", href: link(changes), onClick, "aria-label": `Remove filter: ${condition}${value}` },
     condition, userText(value), element("span", { "aria-hidden": "true" }, "×")));
 }
 
-export const filterChips = ({ state: { where, search, prefix } }) => element("ul", { id: "filters", "aria-label": "Filters" },
+export const filterChips = ({ state: { where, search, prefix } }) => element("ul", { id: "filters", tabindex: -1, "aria-label": "Filters" },
   where.map((filter) => chip(describeFilter(filter), { where: where.filter((other) => other !== filter) })),
   search && chip(["key contains ", search], { search: "" }),
   prefix && chip(["key starts with ", prefix], { prefix: "" }));
@@ -70,5 +79,6 @@ export function periodControls(view, { compares = true } = {}) {
     select({ "aria-label": "Period" }, [...PRESETS.map(({ name }) => [name]), ...(preset ? [] : [[CUSTOM]])], preset ?? CUSTOM, showPreset),
     element("span", { class: "dates", onChange: showDates }, date("From", from), "–", date("To", to)),
     comparisons.length > 0 && select({ "aria-label": "Comparison" }, [...comparisons, "none"].map((value) => [value, COMPARISONS[value]]),
-      view.compare ?? "none", (compare) => navigate(link({ compare }))));
+      view.compare ?? "none", (compare) => navigate(link({ compare }))),
+    element("span", { class: "error", role: "alert" }, "From must not be after To. The page still shows the last valid dates."));
 }
