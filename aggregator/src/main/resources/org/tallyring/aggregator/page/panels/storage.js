@@ -1,9 +1,14 @@
 // Memory and disk per namespace, metric and kind, and the rejected increments.
 
 import { ignoring, namespacePath, prefixedUrl, request, url } from "../api/http.js";
+import { fetchNames, fetchNamespaces } from "../api/namespaces.js";
+import { canRead, fetchSession } from "../api/session.js";
 import { bytes, count, fraction } from "../format/numbers.js";
 import { h as element } from "../preact.js";
-import { bar, hint, numberCell, numberHeading, ruledTable, scrolling } from "../ui/cells.js";
+import { bar, hint, numberCell, numberHeading, placeholderRow, ruledTable, scrolling } from "../ui/cells.js";
+
+/** The server's default limit on the namespaces of a report. */
+const MAX_MATCHES = 20;
 
 const sizeCells = (usage) => [usage.heap_bytes, usage.disk_bytes].map((size) => numberCell(size > 0 ? bytes(size) : "–"));
 
@@ -17,11 +22,12 @@ function kindRow(usage, metrics) {
     ["keys", "hits"].map((field) => numberCell(metric ? count(metric[field]) : "")), sizeCells(usage));
 }
 
-function namespaceRow(usage) {
+function namespaceRow(usage, attributes) {
   const { namespace, charged_bytes: charged, max_memory_bytes: limit } = usage;
   return element("tr", { class: "group", "data-namespace": namespace },
     element("th", { scope: "row" }, element("a", { href: prefixedUrl("/", { namespace }) }, namespace)),
-    element("td", { colspan: 3 }, limit && gauge(charged, limit)), sizeCells(usage));
+    element("td", { colspan: 3 }, limit && gauge(charged, limit),
+      attributes && element("small", { class: "prose" }, `Attributes: ${attributes.join(", ")}`)), sizeCells(usage));
 }
 
 export function rejectionCard({ rejections }) {
@@ -34,30 +40,40 @@ export function rejectionCard({ rejections }) {
     hint("Since each shard's start."));
 }
 
-/** @param filter the only namespace to show, or empty */
+async function usageOfMatches(filter, whole, signal) {
+  const [session, names] = await Promise.all([fetchSession(signal), fetchNames(signal)]);
+  const matches = names.filter((name) => name.includes(filter) && canRead(session, name)).sort((a, b) => a.length - b.length);
+  const usage = matches.length === 0 ? { ...whole, namespaces: [] }
+    : await request(url("/v1/usage", { namespace: matches.slice(0, MAX_MATCHES).join() }), { signal });
+  return { ...usage, namespaces_omitted: Math.max(0, matches.length - MAX_MATCHES) };
+}
+
+/** @param filter a part of the names of the namespaces to show, or empty */
 export async function loadStorage(filter, signal) {
   const whole = await request("/v1/usage", { signal });
-  const usage = filter ? await request(url("/v1/usage", { namespace: filter }), { signal }) : whole;
+  const usage = filter ? await usageOfMatches(filter, whole, signal) : whole;
   const metrics = new Map();
   // One at a time, since each request reaches every shard.
   for (const { namespace } of usage.namespaces) {
     const stats = await request(namespacePath(namespace, "metrics"), { signal }).catch(ignoring("NAMESPACE_NOT_FOUND"));
     metrics.set(namespace, stats?.metrics ?? []);
   }
-  return { rejections: whole.rejections, usage, metrics };
+  const definitions = metrics.size > 0 ? await fetchNamespaces([...metrics.keys()], signal) : [];
+  return { rejections: whole.rejections, usage, metrics, definitions };
 }
 
-export function storageTable({ usage, metrics }) {
+export function storageTable({ usage, metrics, definitions }) {
   const rows = usage.namespaces.map((each) => [
-    namespaceRow(each),
+    namespaceRow(each, definitions.find(({ name }) => name === each.namespace)?.attributes),
     usage.kinds.filter(({ namespace }) => namespace === each.namespace).map((kind) => kindRow(kind, metrics.get(each.namespace))),
   ]);
   const missing = usage.ranges_total - usage.ranges_included;
   return [
     scrolling("Memory and disk",
-      ruledTable("storage-rows", ["Namespace and metric", "Kind", ...["Keys", "Increments", "Memory", "History files"].map(numberHeading)], rows)),
-    hint(usage.namespaces_omitted > 0 && `Smaller namespaces omitted: ${count(usage.namespaces_omitted)}. `,
-      "A bar shows the usage of max_memory. History files are per replica. Recent counts have none: they are in memory and in the journal."),
+      ruledTable("storage-rows", ["Namespace and metric", "Kind", ...["Keys", "Increments", "Heap", "Disk"].map(numberHeading)], rows,
+        rows.length === 0 && placeholderRow("No namespace matches.", 6))),
+    hint(usage.namespaces_omitted > 0 && `Namespaces omitted: ${count(usage.namespaces_omitted)}. Search to find them. `,
+      "A bar shows the usage of max_memory. A namespace's disk size is one replica of its history files, and its estimated share of the journals and snapshots."),
     element("p", { class: "error" },
       missing > 0 && `Incomplete: ${missing} of ${usage.ranges_total} ranges are unavailable, so their keys are missing.`,
       usage.missing_shards.map((shard) => ` ${shard} did not report its usage.`)),
