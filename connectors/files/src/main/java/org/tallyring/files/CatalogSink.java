@@ -39,7 +39,7 @@ final class CatalogSink implements CatalogImport.Sink, AutoCloseable {
 
   /**
    * Under {@code max_rate}, a request has at most this fraction of a second's updates. A large one
-   * would spend the quota on its first ranges in every attempt, and never reach the others.
+   * could wait for the quota beyond its deadline.
    */
   private static final int REQUESTS_PER_SECOND = 50;
 

@@ -118,7 +118,9 @@ public final class OwnerCalls {
 
   private static boolean isRetryable(RuntimeException failure) {
     Code code = Status.fromThrowable(failure).getCode();
+    // If the caller retried instead, each attempt would spend max_rate on the same first ranges.
     return code == Code.UNAVAILABLE
+        || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NAMESPACE_BUSY
         || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NOT_OWNER;
   }
 

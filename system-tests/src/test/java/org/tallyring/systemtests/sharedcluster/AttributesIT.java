@@ -266,6 +266,18 @@ final class AttributesIT {
   }
 
   @Test
+  void aRequestAboveTheRateLimitWaitsForIt() {
+    String updates =
+        IntStream.range(0, 3_000)
+            .mapToObj("{'key':'k%d','attributes':{'name':'A'}}"::formatted)
+            .collect(Collectors.joining("\n"));
+
+    RestResponse response = shop(",'max_rate':1000").post("attributes", updates);
+
+    assertThat(response.body().path("applied").asInt()).as("%s", response).isEqualTo(3_000);
+  }
+
+  @Test
   void newKeysAndValuesCountAgainstLimits() {
     Tenant few = shop(",'max_keys':1");
     set(few, "{'key':'a','attributes':{'name':'A'}}");
