@@ -17,6 +17,9 @@ import java.util.function.LongSupplier;
  */
 public final class DeadlineQueue {
 
+  /** A timer outlives its call, so those for distant deadlines would pile up. */
+  private static final Duration MAX_TIMER = Duration.ofMinutes(1);
+
   /** A task that waits for its time. */
   public final class Timeout implements Comparable<Timeout> {
     private final long dueNanos;
@@ -77,11 +80,13 @@ public final class DeadlineQueue {
   }
 
   @GuardedBy("this")
-  private void setTimer(long dueNanos) {
+  private void setTimer(long earliestNanos) {
+    long now = now();
+    long dueNanos = Math.min(earliestNanos, now + MAX_TIMER.toNanos());
     if (dueNanos < timerNanos) {
       timerNanos = dueNanos;
       try {
-        timer.accept(() -> onTimer(dueNanos), Duration.ofNanos(Math.max(0, dueNanos - now())));
+        timer.accept(() -> onTimer(dueNanos), Duration.ofNanos(Math.max(0, dueNanos - now)));
       } catch (RejectedExecutionException stopped) {
         // A server that stops closes its connections, which ends their calls.
       }
@@ -104,7 +109,9 @@ public final class DeadlineQueue {
       while (!pending.isEmpty() && pending.first().dueNanos <= nanos) {
         due.add(pending.removeFirst());
       }
-      setTimer(pending.isEmpty() ? Long.MAX_VALUE : pending.first().dueNanos);
+      if (!pending.isEmpty()) {
+        setTimer(pending.first().dueNanos);
+      }
     }
     due.forEach(timeout -> Tasks.run(timeout.task, logged -> {}));
   }

@@ -40,6 +40,29 @@ final class DeadlineQueueTest {
   }
 
   @Test
+  void distantDeadlinesLeaveNoTimersBehind() {
+    for (int i = 0; i < 100; i++) {
+      DeadlineQueue.Timeout distant = queue.add(Duration.ofDays(365).toNanos(), () -> {});
+      queue.add(Duration.ofMillis(20).toNanos(), () -> {}).cancel();
+      timer.advance(Duration.ofMillis(20));
+      distant.cancel();
+    }
+    timer.advance(Duration.ofMinutes(1));
+
+    assertThat(timer.waiting()).isZero();
+  }
+
+  @Test
+  void aDistantTaskRunsAtItsTime() {
+    List<Long> ran = new ArrayList<>();
+    long delay = Duration.ofHours(1).toNanos() + 1;
+    queue.add(delay, () -> ran.add(timer.nanoTime()));
+    timer.advance(Duration.ofHours(2));
+
+    assertThat(ran).containsExactly(delay);
+  }
+
+  @Test
   void callsThatEndInTimeShareOneTimer() {
     for (int i = 0; i < 100; i++) {
       queue.add(Duration.ofSeconds(1).toNanos(), () -> {}).cancel();
