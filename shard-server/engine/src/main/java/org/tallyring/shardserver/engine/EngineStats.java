@@ -82,7 +82,8 @@ public final class EngineStats {
     Blob record = held.unloadedRecord();
     long recordBytes = record == null || record.location() == null ? 0 : record.length();
     usage.add(new StateUsage("", StateKind.KEYS, keyBytes, recordBytes));
-    usage.add(new StateUsage("", StateKind.REQUESTS, requestBytes(uid), 0));
+    long requestFileBytes = state.sessions.runs().diskBytes(uid);
+    usage.add(new StateUsage("", StateKind.REQUESTS, requestBytes(uid), requestFileBytes));
     if (namespace != null) {
       addUsage(namespace, usage);
     } else {

@@ -191,6 +191,43 @@ class RequestIdHistoryTest {
   }
 
   @Test
+  void aDiscardSparesTheRequestsThatFollowAReturnOfTime() {
+    FlushingEngine owner = new FlushingEngine(1);
+    storeRequests(owner, 0, NOON + 30 * MINUTE);
+    owner.apply(
+        stamped(
+            JournalEntry.newBuilder()
+                .setTimeReturned(TimeReturned.newBuilder().setMillis(NOON).setRepair(true)),
+            NOON));
+    List<StoredPart> damaged = requestFiles(owner);
+    owner.apply(request(session(-1), NOON + MINUTE));
+
+    owner.apply(
+        stamped(
+            JournalEntry.newBuilder().setHistoryDiscarded(HistoryDiscards.entryFor(damaged)),
+            NOON + MINUTE));
+
+    assertThat(requestFiles(owner)).isEmpty();
+    assertThat(owner.engine.dryRun().lastSequence(session(-1))).isEqualTo(1);
+  }
+
+  @Test
+  void theUsageOfANamespaceIncludesItsShareOfTheFiles() {
+    FlushingEngine owner = new FlushingEngine(1);
+    for (int i = 0; i < 1000; i++) {
+      long uid = i % 4 == 0 ? UID + 1 : UID;
+      owner.apply(request(Batches.batch().namespace(uid, "shop-" + uid), session(i), 1, NOON));
+    }
+    owner.restart();
+    long fileBytes = owner.files.content(requestFiles(owner).getFirst().file()).length;
+
+    assertThat(owner.engine.stats().usage(UID))
+        .contains(new StateUsage("", StateKind.REQUESTS, 0, fileBytes * 3 / 4));
+    assertThat(owner.engine.stats().usage(UID + 1))
+        .contains(new StateUsage("", StateKind.REQUESTS, 0, fileBytes / 4));
+  }
+
+  @Test
   void thePreviousFormatKeepsRequestsInTheSnapshot() {
     FlushingEngine owner = new FlushingEngine(1);
     for (int i = 0; i < 1000; i++) {

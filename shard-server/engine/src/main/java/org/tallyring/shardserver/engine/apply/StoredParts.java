@@ -9,7 +9,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.proto.internal.v1.LayerReference;
-import org.tallyring.proto.internal.v1.RequestRunReference;
 import org.tallyring.shardserver.engine.apply.StoredPart.Kind;
 import org.tallyring.shardserver.engine.bucket.BucketPages;
 import org.tallyring.shardserver.engine.bucket.MetricBuckets;
@@ -37,9 +36,9 @@ public final class StoredParts {
   public static Supplier<List<StoredPart>> capture(EngineState state) {
     StoredParts list = new StoredParts();
     state.loaded().forEach(list::add);
-    for (RequestRunReference run : state.sessions.runs().references()) {
-      long file = run.getRun().getFile();
-      long end = run.getNewestMillis() + 1;
+    for (var run : state.sessions.runs().newestMillisByFile().entrySet()) {
+      long file = run.getKey();
+      long end = run.getValue() + 1;
       list.parts.add(new StoredPart(Kind.REQUEST_IDS, file, 0, 0, 0, "", "", false, null, end));
     }
     List<Runnable> loads = new ArrayList<>();

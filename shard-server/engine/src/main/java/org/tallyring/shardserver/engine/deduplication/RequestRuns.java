@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -109,6 +110,15 @@ public final class RequestRuns {
     return bytes;
   }
 
+  /** A namespace's estimated share of the files, per replica. */
+  public long diskBytes(long namespaceUid) {
+    long bytes = 0;
+    for (RequestRun run : runs) {
+      bytes += run.contents() instanceof StoredRequests file ? file.diskBytes(namespaceUid) : 0;
+    }
+    return bytes;
+  }
+
   private static List<PackedSessions> frozen(List<RequestRun> runs) {
     List<PackedSessions> heads = new ArrayList<>();
     for (RequestRun run : runs) {
@@ -119,11 +129,18 @@ public final class RequestRuns {
     return heads;
   }
 
-  /** The runs in files, oldest first. */
-  public List<RequestRunReference> references() {
-    return references(runs);
+  /** For each run in a file, a time that none of its requests is later than, as amended. */
+  public Map<Long, Long> newestMillisByFile() {
+    Map<Long, Long> newest = new TreeMap<>();
+    for (RequestRun run : runs) {
+      if (run.contents() instanceof StoredRequests stored) {
+        newest.put(stored.reference().getRun().getFile(), run.newestMillis());
+      }
+    }
+    return newest;
   }
 
+  /** The runs in files, oldest first. */
   static List<RequestRunReference> references(List<RequestRun> runs) {
     List<RequestRunReference> references = new ArrayList<>();
     for (RequestRun run : runs) {

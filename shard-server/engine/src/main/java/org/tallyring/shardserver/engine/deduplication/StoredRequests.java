@@ -2,7 +2,12 @@ package org.tallyring.shardserver.engine.deduplication;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.LinkedHashMultiset;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
 import com.google.common.collect.PeekingIterator;
 import com.google.common.io.ByteArrayDataOutput;
 import com.google.common.io.ByteStreams;
@@ -35,6 +40,9 @@ final class StoredRequests implements RequestRun.Contents {
   /** The two halves of an id, and an offset. */
   private static final int WORDS_PER_BLOCK = 3;
 
+  /** Bounds the size of a reference. Any further namespace has less than 2% of a run. */
+  private static final int MAX_COUNTED_NAMESPACES = 64;
+
   private static final Hasher64 HASH = Hashing.xxh3_64();
 
   private final HistoryFiles files;
@@ -64,15 +72,15 @@ final class StoredRequests implements RequestRun.Contents {
     ByteArrayDataOutput index = ByteStreams.newDataOutput();
     SessionColumns columns = new SessionColumns(newestMillis);
     PeekingIterator<Session> rest = Iterators.peekingIterator(requests);
-    int count = 0;
+    Multiset<Long> uids = LinkedHashMultiset.create();
     int blocks = 0;
     for (; rest.hasNext(); blocks++) {
       index.write(rest.peek().id().toByteArray());
       do {
         long hash = hash(rest.peek().id());
         RunFilter.add(filter, RunFilter.blockOf(hash, filterBlocks) * RunFilter.BLOCK_BYTES, hash);
+        uids.add(rest.peek().namespaceUid());
         columns.add(rest.next());
-        count++;
       } while (rest.hasNext() && columns.bytesWith(rest.peek()) <= BLOCK_BYTES);
       append(file, columns.take().toByteArray());
       index.writeLong(file.size());
@@ -85,12 +93,17 @@ final class StoredRequests implements RequestRun.Contents {
         .setRun(
             EventIdRunReference.newBuilder()
                 .setFile(file.id())
-                .setCount(count)
+                .setCount(uids.size())
                 .setFilterBlocks(filterBlocks)
                 .setLevel(merge.level()))
         .setBlocks(blocks)
         .setBlockBytes(blockBytes)
         .setNewestMillis(newestMillis)
+        .putAllCounts(
+            Maps.toMap(
+                Iterables.limit(
+                    Multisets.copyHighestCountFirst(uids).elementSet(), MAX_COUNTED_NAMESPACES),
+                uids::count))
         .build();
   }
 
@@ -104,6 +117,12 @@ final class StoredRequests implements RequestRun.Contents {
 
   RequestRunReference reference() {
     return reference;
+  }
+
+  /** The part of the file that corresponds to a namespace's number of requests. */
+  long diskBytes(long namespaceUid) {
+    long fileBytes = reference.getBlockBytes() + index.region().getLength();
+    return fileBytes * reference.getCountsOrDefault(namespaceUid, 0) / count();
   }
 
   @Override

@@ -87,7 +87,7 @@ public final class EngineState {
             files.add(location.file());
           }
         };
-    sessions.runs().references().forEach(run -> files.add(run.getRun().getFile()));
+    files.addAll(sessions.runs().newestMillisByFile().keySet());
     for (NamespaceCounts namespace : loaded()) {
       files.addAll(namespace.files().ledgers());
       namespace.files().blobs().forEach(addFileOf);
