@@ -8,7 +8,6 @@ import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Multisets;
-import com.google.common.collect.PeekingIterator;
 import com.google.common.io.ByteArrayDataOutput;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
@@ -71,17 +70,18 @@ final class StoredRequests implements RequestRun.Contents {
     ByteBuffer filter = ByteBuffer.allocate(filterBlocks * RunFilter.BLOCK_BYTES);
     ByteArrayDataOutput index = ByteStreams.newDataOutput();
     SessionColumns columns = new SessionColumns(newestMillis);
-    PeekingIterator<Session> rest = Iterators.peekingIterator(requests);
+    Session next = requests.next();
     Multiset<Long> uids = LinkedHashMultiset.create();
     int blocks = 0;
-    for (; rest.hasNext(); blocks++) {
-      index.write(rest.peek().id().toByteArray());
+    for (; next != null; blocks++) {
+      index.write(next.id().toByteArray());
       do {
-        long hash = hash(rest.peek().id());
+        long hash = hash(next.id());
         RunFilter.add(filter, RunFilter.blockOf(hash, filterBlocks) * RunFilter.BLOCK_BYTES, hash);
-        uids.add(rest.peek().namespaceUid());
-        columns.add(rest.next());
-      } while (rest.hasNext() && columns.bytesWith(rest.peek()) <= BLOCK_BYTES);
+        uids.add(next.namespaceUid());
+        columns.add(next);
+        next = Iterators.getNext(requests, null);
+      } while (next != null && columns.bytesWith(next) <= BLOCK_BYTES);
       append(file, columns.take().toByteArray());
       index.writeLong(file.size());
     }

@@ -161,13 +161,17 @@ public final class StateComparison {
     while (ours.hasNext() || theirs.hasNext()) {
       int order =
           ours.hasNext() && theirs.hasNext()
-              ? ByteString.unsignedLexicographicalComparator()
-                  .compare(ours.peek().id(), theirs.peek().id())
+              ? ByteString.unsignedLexicographicalComparator().compare(nextId(ours), nextId(theirs))
               : ours.hasNext() ? -1 : 1;
-      ByteString id = (order <= 0 ? ours : theirs).peek().id();
-      long sequence = order <= 0 ? ours.next().sequence() : 0;
-      compare("session", "", "", id, null, 0, sequence, order >= 0 ? theirs.next().sequence() : 0);
+      ByteString id = nextId(order <= 0 ? ours : theirs);
+      long our = order <= 0 ? Objects.requireNonNull(ours.next()).sequence() : 0;
+      long their = order >= 0 ? Objects.requireNonNull(theirs.next()).sequence() : 0;
+      compare("session", "", "", id, null, 0, our, their);
     }
+  }
+
+  private static ByteString nextId(PeekingIterator<Session> sessions) {
+    return Objects.requireNonNull(sessions.peek()).id();
   }
 
   private void compareNamespaces() {
