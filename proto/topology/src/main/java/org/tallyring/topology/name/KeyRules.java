@@ -41,9 +41,6 @@ public final class KeyRules {
   private static final int MALFORMED = 0;
   private static final int CONTROL = -1;
 
-  private static final String RULE =
-      " (expected: 1-" + MAX_LENGTH + " bytes of UTF-8 without control characters)";
-
   private KeyRules() {}
 
   /**
@@ -63,9 +60,15 @@ public final class KeyRules {
    * @throws IndexOutOfBoundsException if the slice is outside the array
    */
   public static @Nullable String violation(String name, byte[] bytes, int offset, int length) {
+    return violation(name, bytes, offset, length, MAX_LENGTH);
+  }
+
+  /** Validates a value that follows the rule for keys, but has its own maximum length. */
+  static @Nullable String violation(
+      String name, byte[] bytes, int offset, int length, int maxLength) {
     Objects.checkFromIndexSize(offset, length, bytes.length);
-    if (length == 0 || length > MAX_LENGTH) {
-      return name + ": " + length + " bytes" + RULE;
+    if (length == 0 || length > maxLength) {
+      return name + ": " + length + " bytes" + rule(maxLength);
     }
     int end = offset + length;
     int i = offset;
@@ -78,11 +81,15 @@ public final class KeyRules {
     while (i < end) {
       int size = characterSize(bytes, i, end);
       if (size <= 0) {
-        return name + ": " + describe(bytes, offset, i, size) + RULE;
+        return name + ": " + describe(bytes, offset, i, size) + rule(maxLength);
       }
       i += size;
     }
     return null;
+  }
+
+  private static String rule(int maxLength) {
+    return " (expected: 1-" + maxLength + " bytes of UTF-8 without control characters)";
   }
 
   /**

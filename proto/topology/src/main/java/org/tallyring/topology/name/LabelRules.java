@@ -43,6 +43,6 @@ public final class LabelRules {
     byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
     return bytes.length > MAX_LENGTH
         ? name + ": " + bytes.length + " bytes (expected: at most " + MAX_LENGTH + ")"
-        : KeyRules.violation(name, bytes, 0, bytes.length);
+        : KeyRules.violation(name, bytes, 0, bytes.length, MAX_LENGTH);
   }
 }

@@ -13,7 +13,10 @@ class LabelRulesTest {
     assertThat(LabelRules.violation("country", "\u00e9".repeat(512))).isNull();
     assertThat(LabelRules.violation("country", "\u00e9".repeat(512) + "x"))
         .isEqualTo("country: 1025 bytes (expected: at most 1024)");
-    assertThat(LabelRules.violation("country", "D\tE")).startsWith("country: control character");
+    assertThat(LabelRules.violation("country", "D\tE"))
+        .isEqualTo(
+            "country: control character U+0009 at byte 1"
+                + " (expected: 1-1024 bytes of UTF-8 without control characters)");
   }
 
   @Test
