@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.options.BoundingBox;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -258,7 +259,19 @@ final class DrillDownIT {
   @Test
   void anOldKeyWithoutEarlierCountsChangesFromZero() {
     openRefunds("/?days=7");
-    assertThat(tab.find("[data-key=lamp] .change")).hasText("from 0");
+    assertThat(tab.find("[data-key=lamp] td:has(.change)")).hasText("from 0");
+  }
+
+  @Test
+  void aPhoneShowsTheErrorOfADateAboveTheDatesInUse() {
+    tab.page().setViewportSize(390, 800);
+    openRefunds("/?days=7");
+    tab.find(".dates input").first().fill("2999-01-01");
+
+    Locator error = tab.find("#period .error");
+    assertThat(error).isVisible();
+    BoundingBox box = error.boundingBox();
+    assertThat(box.y + box.height).isLessThanOrEqualTo(tab.find("#add-filter").boundingBox().y);
   }
 
   @Test

@@ -31,8 +31,16 @@ export const bar = (share, ...content) =>
   element("div", { class: "bar", style: { "--share": Math.min(1, share).toFixed(3) } }, content);
 
 /** The counts behind a change. The current one is omitted if it is the `shown` one, and not that up to an earlier time. */
-export const comparedCounts = (current, earlier, shown) =>
-  [current !== shown && ` ${count(current)}`, " vs. ", element("span", { class: "earlier" }, count(earlier))];
+export function comparedCounts(current, earlier, shown) {
+  if (current === null || earlier === null) {
+    return undefined;
+  }
+  // The badge says "from 0" already.
+  if (Number(earlier) === 0 && Number(current) !== 0) {
+    return current !== shown && ` to ${count(current)}`;
+  }
+  return [current !== shown && ` ${count(current)}`, " vs. ", element("span", { class: "earlier" }, count(earlier))];
+}
 
 /** The relative change between two counts that one query returned. */
 export function changeBadge(current, earlier, metric) {
