@@ -1,8 +1,5 @@
 package org.tallyring.aggregator.collect;
 
-import org.tallyring.proto.internal.v1.CollectTopKRequest;
-import org.tallyring.proto.internal.v1.CollectTopKResponse;
-import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,6 +34,9 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateSnapshotRequest;

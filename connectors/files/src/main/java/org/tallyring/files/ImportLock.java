@@ -89,9 +89,14 @@ final class ImportLock implements AutoCloseable {
     }
   }
 
-  @Override
-  public void close() {
+  /** Lets other commands check their files. Idempotent. */
+  void release() {
     closed.countDown();
     Uninterruptibles.joinUninterruptibly(renewals);
+  }
+
+  @Override
+  public void close() {
+    release();
   }
 }

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingLong;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
@@ -242,7 +243,7 @@ final class ImportMatcher {
                 || (each.identity().getCopy() == copy
                     && each.identity().getCommand() == command + index))
         .sorted(
-            comparing((FileImport each) -> each.identity().getCopy())
+            comparingLong((FileImport each) -> each.identity().getCopy())
                 .thenComparingLong(FileImport::end)
                 .reversed());
   }

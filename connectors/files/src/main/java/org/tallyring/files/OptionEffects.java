@@ -143,7 +143,10 @@ final class OptionEffects {
 
   /** See {@link RowHandler#unfilled}. */
   void unfilled(ColumnRef column) {
-    unfilled.merge(column, 1L, Long::sum);
+    // In a catalog, an empty cell means that the key has no value.
+    if (!plan.columns().isCatalog()) {
+      unfilled.merge(column, 1L, Long::sum);
+    }
   }
 
   /** Reports the effects after the last file. */

@@ -119,9 +119,9 @@ public record ReplayTarget(
               replay.rejections()::add,
               onAbort)) {
         if (lock != null && lastAdded != null) {
-          sink.whenStored(lastAdded, lock::close);
+          sink.whenStored(lastAdded, lock::release);
         } else if (lock != null) {
-          lock.close();
+          lock.release();
         }
         Replay.Totals totals = replay.run(metrics, positions, sink);
         if (totals.failure() == null

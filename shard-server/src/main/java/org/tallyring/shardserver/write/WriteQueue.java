@@ -10,7 +10,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.error.Errors;
@@ -70,8 +69,8 @@ public final class WriteQueue {
   /** Records a request. After the shard has stopped, it fails as its executor does. */
   public CompletableFuture<RecordResponse> record(RecordRequest request, Sender sender) {
     if (request.getIncrementsCount() > MAX_SMALL_INCREMENTS) {
-      return CompletableFuture.supplyAsync(() -> recorder.apply(request, sender), executor)
-          .thenCompose(Function.identity());
+      return CompletableFuture.completedFuture(request)
+          .thenComposeAsync(large -> recorder.apply(large, sender), executor);
     }
     Write write = new Write(request, sender, new CompletableFuture<>());
     synchronized (this) {

@@ -3,10 +3,10 @@ package org.tallyring.systemtests.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -78,7 +78,7 @@ public final class MovingProducts implements AutoCloseable {
             client.setAttributes(Attributes.of(key).set("category", category).version(++version)))
         .isEqualTo(new AttributesResult(1, 0));
     categories.put(key, category);
-    String earlier = Iterables.get(categories.keySet(), random.nextInt(categories.size()));
+    String earlier = List.copyOf(categories.keySet()).get(random.nextInt(categories.size()));
     assertThat(client.setAttributes(Attributes.of(earlier).set("category", "late").version(1)))
         .as("a late update of %s", earlier)
         .isEqualTo(new AttributesResult(0, 1));

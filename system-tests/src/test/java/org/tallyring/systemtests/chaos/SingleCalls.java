@@ -51,7 +51,7 @@ public final class SingleCalls implements AutoCloseable {
   private final Deque<RecordRequest> failed = new ArrayDeque<>();
 
   @GuardedBy("this")
-  private final Deque<RecordRequest> recent = new ArrayDeque<>();
+  private final List<RecordRequest> recent = new ArrayList<>();
 
   @GuardedBy("this")
   private final Map<String, Long> expected = new HashMap<>();
@@ -87,7 +87,7 @@ public final class SingleCalls implements AutoCloseable {
       return failed.remove();
     }
     if (!recent.isEmpty() && random.nextInt(4) == 0) {
-      return Iterables.get(recent, random.nextInt(recent.size()));
+      return recent.get(random.nextInt(recent.size()));
     }
     String key = "product-" + random.nextInt(KEYS);
     byte[] id = new byte[16];
@@ -101,7 +101,7 @@ public final class SingleCalls implements AutoCloseable {
                 Increment.newBuilder().setMetric(METRIC).setKey(ByteString.copyFromUtf8(key)))
             .build());
     if (recent.size() > REPEATABLE_CALLS) {
-      recent.remove();
+      recent.removeFirst();
     }
     return recent.getLast();
   }

@@ -97,7 +97,8 @@ final class CatalogImportIT {
         .contains(
             "catalog:4: rejected: key",
             "catalog:5: rejected: tags: 17 values",
-            "catalog:6: rejected: columns");
+            "catalog:6: rejected: columns")
+        .doesNotContain("--fill-down");
     assertThat(shown("name,tags,shelf", "lamp", "mug", "desk", "pen"))
         .containsExactly(
             "{'name':'Lamp, tall','tags':['new','sale'],'shelf':['x','y']}",

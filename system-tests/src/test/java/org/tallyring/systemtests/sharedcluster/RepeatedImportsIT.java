@@ -210,10 +210,15 @@ final class RepeatedImportsIT {
 
   @Test
   void aSecondSnapshotDoesNotCountInAnotherCommand() throws IOException {
-    String event =
-        "{'op':'r','after':{'k':'k%d'},'source':{'table':'lines','lsn':%d,'snapshot':'true'}}";
     IntFunction<String> snapshot =
-        lsn -> lines(0, 5, i -> event.formatted(i, lsn).replace('\'', '"'));
+        lsn ->
+            lines(
+                0,
+                5,
+                i ->
+                    "{'op':'r','after':{'k':'k%d'},'source':{'table':'lines','lsn':%d,'snapshot':'true'}}"
+                        .formatted(i, lsn)
+                        .replace('\'', '"'));
     String replay = "replay --changes debezium --key k ";
     String first = replay + write("first.jsonl", snapshot.apply(100));
     shop.run(first);

@@ -135,15 +135,15 @@ final class TableWalkIT {
     api.post(
         "/v1/namespaces",
         "{\"name\": \"march\", \"metrics\": [{\"name\": \"sales\", \"labels\": [\"shop\"]}]}");
-    String event =
-        """
-        {"metric": "sales", "key": "item-%s", "delta": %s, "time": "%sT12:00:00Z", "labels": {"shop": "s%s"}}
-        """;
     StringBuilder events = new StringBuilder();
     for (LocalDate day : LocalDate.of(2024, 2, 1).datesUntil(LocalDate.of(2024, 3, 20)).toList()) {
       for (int sale = 0; sale < 10; sale++) {
         int key = (day.getDayOfYear() + sale * sale) % 23;
-        events.append(event.formatted(key, day.getDayOfMonth(), day, sale % 3));
+        events.append(
+            """
+            {"metric": "sales", "key": "item-%s", "delta": %s, "time": "%sT12:00:00Z", "labels": {"shop": "s%s"}}
+            """
+                .formatted(key, day.getDayOfMonth(), day, sale % 3));
       }
     }
     await().until(() -> api.post("/v1/namespaces/march/events", events.toString()).status() != 404);
