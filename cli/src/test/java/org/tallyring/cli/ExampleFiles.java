@@ -30,6 +30,7 @@ final class ExampleFiles {
           out.write(ROWS.getBytes(UTF_8));
         }
       }
+      case "catalog.csv" -> Files.writeString(file, "sku,Category\nlamp,home\n");
       case "access.log" ->
           Files.writeString(
               file,

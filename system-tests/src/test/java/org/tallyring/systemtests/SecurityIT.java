@@ -281,7 +281,7 @@ final class SecurityIT {
       assertRejected(
           channel,
           CounterServiceGrpc.getRecordMethod().getFullMethodName(),
-          atShard ? NOT_SMALL : UNKNOWN_METHOD,
+          UNKNOWN_METHOD,
           RecordRequest.newBuilder().setNamespace(own).build().toByteString());
 
       String size = "INVALID_ARGUMENT: requests: %d \\(expected: 1..128\\)";
