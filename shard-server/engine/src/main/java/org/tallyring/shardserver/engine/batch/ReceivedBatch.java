@@ -46,10 +46,12 @@ public record ReceivedBatch(
 
   /** Serializes a batch that this process built. */
   public static ReceivedBatch of(RecordBatch batch) {
-    return of(batch, BatchMarks.getDefaultInstance());
+    return wellFormed(batch.toByteString());
   }
 
-  /** The same with marks. The bytes are flat, because parsing a rope is slower. */
+  /**
+   * The same for a batch without unknown fields, with marks. Flat bytes parse faster than a rope.
+   */
   public static ReceivedBatch of(RecordBatch batch, BatchMarks marks) {
     long increments = batch.getKeyLengthsCount();
     for (int row = 0; row < batch.getRepeatsCount(); row++) {
