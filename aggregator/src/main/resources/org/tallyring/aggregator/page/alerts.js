@@ -4,7 +4,7 @@ import { namespacePath, request, revokesData } from "./api/http.js";
 import { isAdmin } from "./api/session.js";
 import { count } from "./format/numbers.js";
 import { formatTime } from "./format/times.js";
-import { NEW_RULE, reportsRecovery, RULE_FIELD_NAMES, ruleFields, ruleOf, ruleValues } from "./panels/rule-form.js";
+import { NEW_RULE, RULE_FIELD_NAMES, ruleFields, ruleOf, ruleValues } from "./panels/rule-form.js";
 import { AlertFeed, keyLink, recentAlerts } from "./panels/threshold-events.js";
 import { Component, h as element } from "./preact.js";
 import { hint, placeholderRow, ruledTable, scrolling, userText } from "./ui/cells.js";
@@ -34,7 +34,7 @@ function condition(rule) {
     rule.weeks && `; compares with ${rule.weeks} weeks`,
     rule.rearm_below && `; re-arms below ${count(rule.rearm_below)}`,
     rule.max_age && `; ignores windows older than ${rule.max_age}`,
-    reportsRecovery(rule) && "; reports the recovery",
+    rule.recovery && "; reports the recovery",
   ];
 }
 

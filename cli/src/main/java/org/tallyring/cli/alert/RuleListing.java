@@ -65,8 +65,7 @@ final class RuleListing {
     if (rule.getLimit() == 0 || Rules.isDrop(rule)) {
       cells.remove("rearm_below");
     }
-    cells.put("recovery", Rules.reportsRecovery(rule));
-    Map.of("key", "", "where", "", "total", false).forEach(cells::putIfAbsent);
+    Map.of("key", "", "where", "", "total", false, "recovery", false).forEach(cells::putIfAbsent);
     return cells;
   }
 }

@@ -191,7 +191,11 @@ public final class RuleFields {
     put(values, rule.hasBelowPercent(), "below_percent", rule.getBelowPercent());
     put(values, rule.hasAbovePercent(), "above_percent", rule.getAbovePercent());
     put(values, rule.getTotal(), "total", true);
-    put(values, rule.hasRecovery(), "recovery", rule.getRecovery());
+    put(
+        values,
+        rule.hasRecovery() || Rules.isScheduled(rule),
+        "recovery",
+        Rules.reportsRecovery(rule));
     put(values, rule.getMaxAgeMillis() > 0, "max_age", DurationText.format(rule.getMaxAgeMillis()));
     put(values, rule.hasWeeks(), "weeks", rule.getWeeks());
     put(values, rule.getWhereCount() > 0, "where", EventText.where(rule.getWhereList()));

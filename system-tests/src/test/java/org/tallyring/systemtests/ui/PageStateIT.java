@@ -340,7 +340,6 @@ final class PageStateIT {
 
     assertThat(tab.find("#outcome")).hasText("Saved the rule all.");
     assertThat(revision("ui-resave")).isEqualTo(revision);
-    assertThat(get("ui-resave/thresholds").findValues("recovery")).isEmpty();
     assertThat(tab.find("#incident-rows th")).hasText("all");
   }
 

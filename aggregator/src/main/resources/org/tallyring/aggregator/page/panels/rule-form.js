@@ -31,16 +31,6 @@ export const RULE_FIELD_NAMES = {
   total: ["scope"],
 };
 
-/**
- * Without a setting, totals, drops and percentages on a span report it.
- *
- * @param {Record<string, unknown>} rule
- */
-export const reportsRecovery = (rule) =>
-  rule.recovery ??
-  (["total", "below", "below_usual", "below_percent"].some((name) => name in rule) ||
-    ("above_percent" in rule && "last" in rule));
-
 export const NEW_RULE = { kind: "limit", deviations: "4", last: "5m" };
 
 /** @param {string} kind */
