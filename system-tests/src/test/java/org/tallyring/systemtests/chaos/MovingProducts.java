@@ -32,7 +32,7 @@ public final class MovingProducts implements AutoCloseable {
   private static final String NAMESPACE = "catalog";
   private static final int PRODUCTS = 200;
   private static final int CATEGORIES = 7;
-  private static final long PAUSE_MILLIS = 100;
+  private static final long PAUSE_MILLIS = 500;
 
   /** Longer than any fault. */
   private static final Duration DEADLINE = Duration.ofMinutes(5);

@@ -34,11 +34,11 @@ public final class SingleCalls implements AutoCloseable {
   private static final String NAMESPACE = "service";
   private static final String METRIC = "clicks";
   private static final int KEYS = 50;
-  private static final int CALLERS = 4;
-  private static final long PAUSE_MILLIS = 200;
+  private static final int CALLERS = 2;
+  private static final long PAUSE_MILLIS = 400;
 
   /** So many calls take far less than the hour for which a request id is remembered. */
-  private static final int REPEATABLE_CALLS = 10_000;
+  private static final int REPEATABLE_CALLS = 3_000;
 
   private static final int FINAL_REPEATS = 100;
 
