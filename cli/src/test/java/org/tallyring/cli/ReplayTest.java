@@ -45,7 +45,7 @@ import org.tallyring.proto.v1.TimeZone;
 final class ReplayTest {
 
   /** A fixed date would age, until an import notes that its hours expire. */
-  private static final LocalDate YESTERDAY = LocalDate.now(ZoneOffset.UTC).minusDays(1);
+  private final LocalDate yesterday = LocalDate.now(ZoneOffset.UTC).minusDays(1);
 
   @TempDir Path directory;
 
@@ -153,7 +153,7 @@ final class ReplayTest {
     Path one = Files.writeString(directory.resolve("one.csv"), "k,n\na,2\nb,0.5\n");
     Path two = Files.writeString(directory.resolve("two.csv"), "n,k\n3,a\n,c\nx,d\n5\n1,\n7,b\n");
 
-    Shell.Outcome outcome = replay(one, two.toString() + " --key k --delta n --at " + YESTERDAY);
+    Shell.Outcome outcome = replay(one, two.toString() + " --key k --delta n --at " + yesterday);
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.INPUT_REJECTED);
     assertThat(outcome.out()).isEqualTo("recorded 3, duplicate 0, rejected 5\n");
@@ -273,7 +273,7 @@ final class ReplayTest {
 
     shell.run(
         "metric", "create", "people", "--strategy", "distinct", "--server", cluster.address());
-    assertThat(replay(file, "--key k --user u --metric people --at " + YESTERDAY).err()).isEmpty();
+    assertThat(replay(file, "--key k --user u --metric people --at " + yesterday).err()).isEmpty();
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -270,8 +271,9 @@ final class DrillDownIT {
 
     Locator error = tab.find("#period .error");
     assertThat(error).isVisible();
-    BoundingBox box = error.boundingBox();
-    assertThat(box.y + box.height).isLessThanOrEqualTo(tab.find("#add-filter").boundingBox().y);
+    BoundingBox box = Objects.requireNonNull(error.boundingBox());
+    assertThat(box.y + box.height)
+        .isLessThanOrEqualTo(Objects.requireNonNull(tab.find("#add-filter").boundingBox()).y);
   }
 
   @Test
