@@ -112,7 +112,7 @@ public final class NamespaceCache implements AutoCloseable {
     loop.schedule(
         () -> {
           if (!fetched.isDone()) {
-            var _ = reload(name).thenAccept(fetched::complete);
+            var _ = reload(name, calls.remoteAddress()).thenAccept(fetched::complete);
           }
         },
         MAX_RELOAD_WAIT);
@@ -135,12 +135,17 @@ public final class NamespaceCache implements AutoCloseable {
 
   /** Reads a definition from a shard, bypassing the cache, and caches it. */
   public CompletableFuture<NamespaceDefinition> reload(String name) {
+    return reload(name, calls.currentOwnAddress());
+  }
+
+  private CompletableFuture<NamespaceDefinition> reload(String name, @Nullable String preferred) {
     return calls
         .toAny(
             AdminServiceGrpc.getGetNamespaceMethod(),
             GetNamespaceRequest.newBuilder().setName(name).build(),
             TIMEOUT,
-            ShardCalls.Retry.SAFE)
+            ShardCalls.Retry.SAFE,
+            preferred)
         .thenApply(response -> {
           put(response.getNamespace());
           return response.getNamespace();

@@ -110,6 +110,17 @@ public final class ShardCalls {
         inProcessShards.keySet(), cluster.topology().addresses()::containsValue, null);
   }
 
+  /** As {@link #ownAddress}, but null while that shard has lost ZooKeeper. */
+  @Nullable String currentOwnAddress() {
+    String own = ownAddress();
+    return own != null && requireNonNull(inProcessShards.get(own)).hasSession() ? own : null;
+  }
+
+  /** The address of a live shard in another process, chosen round-robin; null if there is none. */
+  @Nullable String remoteAddress() {
+    return Iterables.find(rotatedAddresses(), address -> !isInProcess(address), null);
+  }
+
   /** Whether a call may be retried on another shard. */
   public enum Retry {
     /** The call is read-only or idempotent. */
@@ -182,9 +193,7 @@ public final class ShardCalls {
    */
   public <Q, R> CompletableFuture<R> toAny(
       MethodDescriptor<Q, R> method, Q request, Duration timeout, Retry retry) {
-    String own = ownAddress();
-    boolean current = own != null && requireNonNull(inProcessShards.get(own)).hasSession();
-    return toAny(method, request, timeout, retry, current ? own : null);
+    return toAny(method, request, timeout, retry, currentOwnAddress());
   }
 
   /**
@@ -243,7 +252,7 @@ public final class ShardCalls {
   }
 
   boolean hasSilentShard() {
-    return !silentAddresses.isEmpty();
+    return !silentAddresses.isEmpty() && Iterables.any(silentAddresses, this::isSilent);
   }
 
   boolean isSilent(String address) {

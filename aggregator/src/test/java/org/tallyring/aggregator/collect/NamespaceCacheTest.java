@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -12,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
+import org.tallyring.proto.call.DirectMethods;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
@@ -103,6 +106,29 @@ final class NamespaceCacheTest {
 
     assertThat(first).isCompleted();
     assertThat(namespaces.resolve("shop", "views")).isCompleted();
+  }
+
+  @Test
+  void aLookupThatHangsInThisProcessIsRepeatedAtAnotherShard() {
+    cluster.start("shard-2");
+    cluster.publish();
+    ShardCalls calls = new ShardCalls(cluster, loop);
+    calls.addInProcessShard(
+        Objects.requireNonNull(cluster.topology().addresses().get("shard-2")),
+        new InProcessShard(
+            DirectMethods.NONE.with(
+                AdminServiceGrpc.getGetNamespaceMethod(),
+                (request, deadline, cancelled) -> new CompletableFuture<>()),
+            () -> true,
+            loop,
+            () -> loop));
+    CompletableFuture<NamespaceDefinition> lookup =
+        new NamespaceCache(calls, loop).resolve("shop", "views");
+    assertThat(lookup).isNotDone();
+
+    loop.advance(NamespaceCache.MAX_RELOAD_WAIT);
+
+    assertThat(lookup).isCompleted();
   }
 
   @Test
