@@ -329,6 +329,11 @@ public final class Query {
         request.toBuilder().setRankOfValueBytes(Arguments.key(value)).setNeighbors(neighbors));
   }
 
+  /** Returns 1 to 1,000 keys in the given order, each with its count and without a rank. */
+  public Query countsOf(Collection<String> keys) {
+    return with(keys(keys).request.toBuilder().setEachKey(true));
+  }
+
   /** See {@link #ranksOf(Collection)}. */
   public Query ranksOf(String... keys) {
     return ranksOf(List.of(keys));

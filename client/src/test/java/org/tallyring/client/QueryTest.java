@@ -56,6 +56,8 @@ final class QueryTest {
                 .equalTies(),
             VIEWS.score("buys/views").comparePrevious().rankOf("a", 1).page(5, "token").trending(),
             VIEWS.ranksOf("a", "b").except("c").allowPartial(),
+            VIEWS.ranksOf("a").within("category").allLevels(),
+            VIEWS.countsOf(List.of("a", "b")).show("name"),
             VIEWS.by("country").rankOfValue("DE", 0),
             VIEWS.step(Duration.ofMinutes(5)).topOverall(),
             VIEWS.expected().anomalies(5),

@@ -147,6 +147,9 @@ final class AttributesIT {
           .containsExactly(
               new Badge("home/office", 1, 1), new Badge("home", 2, 3), new Badge("sale", 1, 1));
       assertThat(desk.attributes()).isEqualTo(Map.of("category", List.of("home/office", "sale")));
+      assertThat(client.query(week.countsOf(List.of("unknown", "desk"))).rows())
+          .map(row -> row.key() + "=" + row.count())
+          .containsExactly("unknown=0", "desk=" + desk.count());
 
       AtomicReference<List<String>> watched = new AtomicReference<>(List.of());
       try (var _ =
