@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.DecidingWrites;
@@ -54,6 +56,8 @@ final class ChaosIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
+  // A slow machine needs 9 minutes, because the load leaves little CPU time for restarts.
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
   @Test
   void everyIncrementCountsOnceDespiteFaults() {
     long seed = Seed.get();
