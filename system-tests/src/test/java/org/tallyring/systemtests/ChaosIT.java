@@ -52,11 +52,13 @@ final class ChaosIT {
   private static final Duration GAP_MARGIN = Duration.ofSeconds(15);
 
   private static final String NAMESPACE = "shop";
-  private static final int PER_SECOND = 1_000;
+
+  /** A higher rate leaves too little CPU time for restarts. {@link LongChaosIT} has one. */
+  private static final int PER_SECOND = 400;
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  // A slow machine needs 9 minutes, because the load leaves little CPU time for restarts.
+  // A slow machine needs up to 9 minutes.
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   @Test
   void everyIncrementCountsOnceDespiteFaults() {
