@@ -52,9 +52,7 @@ final class ChaosIT {
   private static final Duration GAP_MARGIN = Duration.ofSeconds(15);
 
   private static final String NAMESPACE = "shop";
-
-  /** A higher rate leaves too little CPU time for restarts. {@link LongChaosIT} has one. */
-  private static final int PER_SECOND = 400;
+  private static final int PER_SECOND = 1_000;
 
   @RegisterExtension static final Processes processes = new Processes();
 
