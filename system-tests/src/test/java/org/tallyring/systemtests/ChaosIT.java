@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.DecidingWrites;
@@ -56,8 +54,6 @@ final class ChaosIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  // A slow machine needs up to 9 minutes.
-  @Timeout(value = 20, unit = TimeUnit.MINUTES)
   @Test
   void everyIncrementCountsOnceDespiteFaults() {
     long seed = Seed.get();

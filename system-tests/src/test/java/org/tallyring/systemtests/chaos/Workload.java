@@ -37,9 +37,7 @@ import org.tallyring.topology.range.RangeTable;
  */
 public final class Workload implements AutoCloseable {
 
-  /** Each tick costs a message and an fsync per shard, which a slow machine cannot afford often. */
-  private static final int TICK_MILLIS = 50;
-
+  private static final int TICK_MILLIS = 10;
   private static final int READ_MILLIS = 100;
   private static final int BURST_MILLIS = 500;
 

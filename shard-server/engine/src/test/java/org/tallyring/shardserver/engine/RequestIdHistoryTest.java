@@ -56,7 +56,7 @@ class RequestIdHistoryTest {
         : Arrays.asList(sequence, state.request(id), state.results(id, sequence));
   }
 
-  @Property(tries = 15)
+  @Property(tries = 30)
   void anEngineThatFlushesKnowsTheSameRequestsAsOneThatDoesNot(@ForAll long seed) {
     Random random = new Random(seed);
     FlushingEngine owner = new FlushingEngine(seed);
