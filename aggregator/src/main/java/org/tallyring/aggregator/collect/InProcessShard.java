@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.collect.ShardCalls.CallFuture;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.call.DirectMethods;

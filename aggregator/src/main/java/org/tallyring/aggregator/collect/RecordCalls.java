@@ -54,7 +54,7 @@ public final class RecordCalls {
     }
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     Retry retry = request.getRequestId().isEmpty() ? Retry.UNSAFE : Retry.SAFE;
-    return ShardCalls.inOrder(
+    return Failover.inOrder(
         calls.hasSilentShard() ? null : calls.ownAddress(),
         () -> route(request),
         retry,

@@ -5,12 +5,10 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.collect.Iterables;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,11 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.call.Departure;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.round.RoundChannels;
 import org.tallyring.proto.round.Scheduler;
@@ -48,14 +43,6 @@ public final class ShardCalls {
    * 195 MiB, and a shard truncates its published rankings to 192 MiB.
    */
   private static final int MAX_RESPONSE_BYTES = 256 << 20;
-
-  /** The status codes with which a call can end when its connection is lost. */
-  private static final Set<Status.Code> CONNECTION_LOSS_CODES =
-      Set.of(
-          Status.Code.UNAVAILABLE,
-          Status.Code.CANCELLED,
-          Status.Code.INTERNAL,
-          Status.Code.UNKNOWN);
 
   private final Cluster cluster;
   private final RoundChannels rounds;
@@ -209,7 +196,7 @@ public final class ShardCalls {
       Retry retry,
       @Nullable String preferred) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    return inOrder(
+    return Failover.inOrder(
         preferred == null || isSilent(preferred) ? null : preferred,
         this::rotatedAddresses,
         retry,
@@ -222,33 +209,11 @@ public final class ShardCalls {
    * if the shard is unreachable.
    */
   public <Q, R> CompletableFuture<R> toAnyForLast(MethodDescriptor<Q, R> method, Q request) {
-    return inOrder(
+    return Failover.inOrder(
         null,
         this::rotatedAddresses,
         Retry.UNSAFE,
         (address, resent) -> call(address, method, request, CallOptions.DEFAULT));
-  }
-
-  /** Calls one shard. A request is {@code resent} if another shard may have received it. */
-  interface Attempt<R> {
-    CompletableFuture<R> start(String address, boolean resent);
-  }
-
-  /**
-   * Calls one shard, and fails over to others as {@link #toAny} does.
-   *
-   * @param first null for the first of {@code all}
-   * @param all lists the live shards in order. Most calls never need it
-   */
-  static <R> CompletableFuture<R> inOrder(
-      @Nullable String first, Supplier<List<String>> all, Retry retry, Attempt<R> call) {
-    Attempts<R> attempts = new Attempts<>(call, retry, all);
-    String address = first != null ? first : attempts.nextAddress();
-    if (address == null) {
-      return CompletableFuture.failedFuture(noShard());
-    }
-    attempts.start(address);
-    return attempts.result;
   }
 
   boolean hasSilentShard() {
@@ -278,14 +243,6 @@ public final class ShardCalls {
         RETRY_DELAY);
   }
 
-  private static StatusRuntimeException noneReached() {
-    return Errors.retryable(
-        Status.Code.UNAVAILABLE,
-        ErrorReason.ERROR_REASON_NOT_READY,
-        "no shard can be reached; check that the shards are running",
-        RETRY_DELAY);
-  }
-
   List<String> rotatedAddresses() {
     List<String> addresses = new ArrayList<>(cluster.topology().addresses().values());
     Collections.sort(addresses);
@@ -296,169 +253,5 @@ public final class ShardCalls {
     silentAddresses.retainAll(addresses);
     addresses.sort(Comparator.comparing(unreachableAddresses::contains));
     return addresses;
-  }
-
-  /** Whether the whole shard is unavailable. Another shard cannot help with an unowned range. */
-  private static boolean isShardUnavailable(Throwable failure) {
-    if (Status.fromThrowable(failure).getCode() != Status.Code.UNAVAILABLE) {
-      return false;
-    }
-    return switch (Errors.reasonOf(failure)) {
-      case ERROR_REASON_UNSPECIFIED, ERROR_REASON_NOT_READY, ERROR_REASON_NO_SESSION -> true;
-      default -> false;
-    };
-  }
-
-  /** Tries the shards in order until a call succeeds or must not be retried. */
-  private static final class Attempts<R> {
-
-    private final Attempt<R> call;
-    private final Retry retry;
-    private final Supplier<List<String>> all;
-    private final List<String> tried = new ArrayList<>(1);
-
-    /** It names the original caller, whom a later shard must learn too. */
-    private final Context context = Context.current();
-
-    private volatile @Nullable Throwable lastRejection;
-    final CompletableFuture<R> result = new CompletableFuture<>();
-
-    Attempts(Attempt<R> call, Retry retry, Supplier<List<String>> all) {
-      this.call = call;
-      this.retry = retry;
-      this.all = all;
-    }
-
-    @Nullable String nextAddress() {
-      return Iterables.find(all.get(), address -> !tried.contains(address), null);
-    }
-
-    void start(String address) {
-      tried.add(address);
-      CompletableFuture<R> attempt = call.start(address, lastRejection != null);
-      result.whenComplete((response, failure) -> {
-        if (result.isCancelled()) {
-          attempt.cancel(false);
-        }
-      });
-      attempt.whenComplete(
-          Tasks.guarded(
-              (response, failure) -> {
-                if (failure == null) {
-                  result.complete(response);
-                } else {
-                  failOver(attempt, failure);
-                }
-              },
-              result::completeExceptionally));
-    }
-
-    private void failOver(CompletableFuture<R> attempt, Throwable failure) {
-      String next = isRetryable(attempt, failure) && !result.isDone() ? nextAddress() : null;
-      if (next == null) {
-        result.completeExceptionally(errorToReport(attempt, Errors.unwrap(failure)));
-        return;
-      }
-      if (!wasNeverSent(attempt)) {
-        lastRejection = failure;
-      }
-      context.run(() -> start(next));
-    }
-
-    private boolean isRetryable(CompletableFuture<R> attempt, Throwable failure) {
-      // During an upgrade, another shard may have a method that this one lacks.
-      return wasNeverSent(attempt)
-          || Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-          || (retry == Retry.SAFE && isShardUnavailable(failure));
-    }
-
-    private static boolean wasNeverSent(CompletableFuture<?> attempt) {
-      return attempt instanceof CallFuture<?> future && future.wasNeverSent();
-    }
-
-    /**
-     * Chooses the error to report. An earlier rejection is more useful than a connection failure.
-     */
-    private Throwable errorToReport(CompletableFuture<R> attempt, Throwable last) {
-      if (retry == Retry.UNSAFE && attempt instanceof CallFuture<R> future && future.isInDoubt()) {
-        return Errors.of(
-            Status.Code.UNAVAILABLE,
-            ErrorReason.ERROR_REASON_IN_DOUBT,
-            "the connection to the shard was lost before it responded; the request may or may not have been applied");
-      }
-      if (!wasNeverSent(attempt)
-          || Status.fromThrowable(last).getCode() != Status.Code.UNAVAILABLE) {
-        return last;
-      }
-      Throwable rejection = lastRejection;
-      return rejection == null ? noneReached() : rejection;
-    }
-  }
-
-  /** The result of one call. */
-  static final class CallFuture<R> extends CompletableFuture<R> implements StreamObserver<R> {
-
-    private final Runnable cancellation;
-    private final BooleanSupplier maybeSent;
-    private volatile boolean connectionLost;
-    private @Nullable R message;
-
-    CallFuture(Runnable cancellation, BooleanSupplier maybeSent) {
-      this.cancellation = cancellation;
-      this.maybeSent = maybeSent;
-    }
-
-    void end(R response, @Nullable Throwable failure) {
-      if (failure == null) {
-        complete(response);
-      } else {
-        onError(failure);
-      }
-    }
-
-    @Override
-    public void onNext(R value) {
-      message = value;
-    }
-
-    /** Whether the failed call certainly did not reach the shard. */
-    boolean wasNeverSent() {
-      return !maybeSent.getAsBoolean();
-    }
-
-    /** Whether the connection was lost after the shard may have received the call. */
-    boolean isInDoubt() {
-      return connectionLost && !wasNeverSent();
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      // A shard's errors have a reason, so an error without one comes from the transport.
-      connectionLost =
-          Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
-              && CONNECTION_LOSS_CODES.contains(Status.fromThrowable(failure).getCode());
-      completeExceptionally(Errors.fromProto(Errors.toProto(failure)));
-    }
-
-    @Override
-    public void onCompleted() {
-      if (message == null) {
-        onError(
-            Status.INTERNAL
-                .withDescription("the shard ended the call without a response")
-                .asException());
-      } else {
-        complete(message);
-      }
-    }
-
-    @Override
-    public boolean cancel(boolean mayInterruptIfRunning) {
-      boolean cancelled = super.cancel(mayInterruptIfRunning);
-      if (cancelled) {
-        cancellation.run();
-      }
-      return cancelled;
-    }
   }
 }

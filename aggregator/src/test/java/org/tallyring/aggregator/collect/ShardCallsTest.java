@@ -403,7 +403,7 @@ final class ShardCallsTest {
     Error bug = new NoClassDefFoundError("a bug");
 
     CompletableFuture<String> result =
-        ShardCalls.inOrder(
+        Failover.inOrder(
             null,
             () -> List.of("a", "b"),
             Retry.SAFE,
