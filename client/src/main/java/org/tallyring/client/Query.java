@@ -329,7 +329,10 @@ public final class Query {
         request.toBuilder().setRankOfValueBytes(Arguments.key(value)).setNeighbors(neighbors));
   }
 
-  /** Returns 1 to 1,000 keys in the given order, each with its count and without a rank. */
+  /**
+   * Returns 1 to 1,000 keys in the given order, each with its count and without a rank. They
+   * replace those of {@link #keys(Collection)}.
+   */
   public Query countsOf(Collection<String> keys) {
     return with(keys(keys).request.toBuilder().setEachKey(true));
   }

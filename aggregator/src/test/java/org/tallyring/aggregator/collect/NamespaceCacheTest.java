@@ -122,13 +122,16 @@ final class NamespaceCacheTest {
             () -> true,
             loop,
             () -> loop));
-    CompletableFuture<NamespaceDefinition> lookup =
-        new NamespaceCache(calls, loop).resolve("shop", "views");
-    assertThat(lookup).isNotDone();
+    // A round-robin over both shards would repeat one of two lookups in this process.
+    for (int i = 0; i < 2; i++) {
+      CompletableFuture<NamespaceDefinition> lookup =
+          new NamespaceCache(calls, loop).resolve("shop", "views");
+      assertThat(lookup).isNotDone();
 
-    loop.advance(NamespaceCache.MAX_RELOAD_WAIT);
+      loop.advance(NamespaceCache.MAX_RELOAD_WAIT);
 
-    assertThat(lookup).isCompleted();
+      assertThat(lookup).isCompleted();
+    }
   }
 
   @Test

@@ -24,6 +24,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
@@ -139,6 +140,20 @@ final class RecordCallsTest {
 
     calls.to(address("b"), CounterServiceGrpc.getRecordMethod(), batch, TIMEOUT).join();
     assertThat(routesOf(batch)).containsOnly("direct");
+  }
+
+  @Test
+  void theShardOfThisProcessIsNeverSilent() {
+    inProcess(CompletableFuture.completedFuture(APPLIED));
+    GetCountsRequest read = GetCountsRequest.getDefaultInstance();
+
+    assertThat(calls.to(address("a"), CounterServiceGrpc.getGetCountsMethod(), read, Duration.ZERO))
+        .failsWithin(TIMEOUT);
+    assertThat(calls.hasSilentShard()).isFalse();
+
+    assertThat(calls.to(address("b"), CounterServiceGrpc.getGetCountsMethod(), read, Duration.ZERO))
+        .failsWithin(TIMEOUT);
+    assertThat(calls.hasSilentShard()).isTrue();
   }
 
   @Test
