@@ -103,10 +103,15 @@ public final class CallMemory {
     return whole.toByteArray();
   }
 
+  /** The most heap that a decoded request may take. */
+  public long maxHeap() {
+    return (long) MAX_EXPANSION * maxBytes();
+  }
+
   /** Charges a request that is about to be decoded, given an estimate of the heap for that. */
   public void chargeDecoded(long bytes, long heap) {
     checkSize(bytes);
-    long maxHeap = (long) MAX_EXPANSION * maxBytes();
+    long maxHeap = maxHeap();
     if (heap > maxHeap) {
       throw tooLarge(
           "its values take over " + sizeText(maxHeap) + " of memory; send fewer at once");

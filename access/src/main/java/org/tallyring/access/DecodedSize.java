@@ -28,27 +28,29 @@ final class DecodedSize {
   private DecodedSize() {}
 
   /**
-   * Returns the estimate in bytes.
+   * Returns the estimate in bytes. Once it exceeds the limit, the rest of the message is not read.
    *
    * @throws IOException if the message is malformed
    */
-  static long of(Descriptor type, byte[] message) throws IOException {
-    return of(type, CodedInputStream.newInstance(message), 0);
+  static long of(Descriptor type, byte[] message, long limit) throws IOException {
+    return of(type, CodedInputStream.newInstance(message), 0, limit);
   }
 
-  private static long of(Descriptor type, CodedInputStream input, int depth) throws IOException {
+  private static long of(Descriptor type, CodedInputStream input, int depth, long limit)
+      throws IOException {
     if (depth > MAX_DEPTH) {
       throw new InvalidProtocolBufferException("the message is nested too deeply");
     }
     long heap = MESSAGE_BYTES + (long) FIELD_BYTES * type.getFieldCount();
-    for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
+    while (heap <= limit && !input.isAtEnd()) {
+      int tag = input.readTag();
       FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
       int wireType = WireFormat.getTagWireType(tag);
       int start = input.getTotalBytesRead();
       boolean delimited = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
       if (field != null && delimited && field.getType() == FieldDescriptor.Type.MESSAGE) {
         int outer = input.pushLimit(input.readRawVarint32());
-        heap += of(field.getMessageType(), input, depth + 1);
+        heap += of(field.getMessageType(), input, depth + 1, limit - heap);
         input.popLimit(outer);
         continue;
       }

@@ -173,8 +173,10 @@ public final class GrpcCall<Q, R> {
 
   private Message decode(byte[] bytes) {
     try {
-      call.memory()
-          .chargeDecoded(bytes.length, DecodedSize.of(row.prototype.getDescriptorForType(), bytes));
+      CallMemory memory = call.memory();
+      memory.chargeDecoded(
+          bytes.length,
+          DecodedSize.of(row.prototype.getDescriptorForType(), bytes, memory.maxHeap()));
       return row.prototype.getParserForType().parseFrom(bytes);
     } catch (IOException invalid) {
       throw malformed();

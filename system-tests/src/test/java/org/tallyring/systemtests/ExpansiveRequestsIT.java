@@ -1,5 +1,6 @@
 package org.tallyring.systemtests;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -176,12 +177,7 @@ final class ExpansiveRequestsIT {
       if (field.isPackable()) {
         shapes.put("packed " + number, size -> wrap(number, ByteString.copyFrom(new byte[size])));
       } else if (field.isRepeated()) {
-        shapes.put(
-            field.getFullName(),
-            size ->
-                encode(
-                    size / (1 + CodedOutputStream.computeTagSize(number)),
-                    (out, i) -> out.writeBytes(number, ByteString.EMPTY)));
+        shapes.put(field.getFullName(), size -> repeat(wrap(number, ByteString.EMPTY), size));
       } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth > 1) {
         shapes(field.getMessageType(), depth - 1)
             .forEach(
@@ -197,6 +193,12 @@ final class ExpansiveRequestsIT {
 
   private static ByteString wrap(int field, ByteString value) {
     return encode(1, (out, i) -> out.writeBytes(field, value));
+  }
+
+  /** As many copies as fit into the size. */
+  private static ByteString repeat(ByteString element, int size) {
+    return ByteString.copyFrom(
+        element.toString(ISO_8859_1).repeat(size / element.size()), ISO_8859_1);
   }
 
   private static ByteString encode(int count, Element element) {

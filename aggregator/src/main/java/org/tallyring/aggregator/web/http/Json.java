@@ -120,7 +120,9 @@ public final class Json {
     boolean inString = false;
     boolean escaped = false;
     boolean afterDigit = false;
-    for (byte next : body) {
+    long maxHeap = call.memory().maxHeap();
+    for (int i = 0; i < body.length && heap <= maxHeap; i++) {
+      byte next = body[i];
       if (inString) {
         inString = escaped || next != '"';
         escaped = !escaped && next == '\\';
