@@ -22,9 +22,10 @@ import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.recording.Marks;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.GetCountsRequest;
+import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
@@ -145,14 +146,13 @@ final class RecordCallsTest {
   @Test
   void theShardOfThisProcessIsNeverSilent() {
     inProcess(CompletableFuture.completedFuture(APPLIED));
-    GetCountsRequest read = GetCountsRequest.getDefaultInstance();
+    var method = AdminServiceGrpc.getGetNamespaceMethod();
+    GetNamespaceRequest lookup = GetNamespaceRequest.getDefaultInstance();
 
-    assertThat(calls.to(address("a"), CounterServiceGrpc.getGetCountsMethod(), read, Duration.ZERO))
-        .failsWithin(TIMEOUT);
+    assertThat(calls.to(address("a"), method, lookup, Duration.ZERO)).failsWithin(TIMEOUT);
     assertThat(calls.hasSilentShard()).isFalse();
 
-    assertThat(calls.to(address("b"), CounterServiceGrpc.getGetCountsMethod(), read, Duration.ZERO))
-        .failsWithin(TIMEOUT);
+    assertThat(calls.to(address("b"), method, lookup, Duration.ZERO)).failsWithin(TIMEOUT);
     assertThat(calls.hasSilentShard()).isTrue();
   }
 
