@@ -180,7 +180,7 @@ final class AttributesIT {
       client.record(Increment.builder("sold", "v109999").delta(2).build());
       client.flush();
 
-      // The client divides the timeout among its attempts, each of which starts anew.
+      // The client ends an attempt after 10 s, and the next one starts anew.
       QueryResult top =
           client.query(Query.of("sold").by("name").k(3), Waits.TIMEOUT.multipliedBy(4));
       assertThat(top.rows())
