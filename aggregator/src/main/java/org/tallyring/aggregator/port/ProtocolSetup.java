@@ -67,6 +67,7 @@ final class ProtocolSetup extends ChannelInboundHandlerAdapter {
     } else if (http2 != null) {
       IgnoredAuthority.addTo(http2.decoder());
       pipeline.addAfter(context.name(), null, new MergedFlushes());
+      pipeline.addAfter(context.name(), null, new ResumedStreams(http2.encoder().flowController()));
     }
     onFirstRequest.run();
     context.fireChannelRead(bytes);
