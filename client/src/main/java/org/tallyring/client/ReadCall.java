@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.Reachability;
@@ -55,7 +56,7 @@ final class ReadCall<A> {
   private final RetryBudget budget;
   private final Supplier<List<String>> candidates;
   private final Attempt<A> attempt;
-  private final Duration attemptTimeout;
+  private final UnaryOperator<Duration> attemptTimeout;
   private final long deadlineAt;
   private final CompletableFuture<A> result = new CompletableFuture<>();
   private final Set<String> withoutService = new HashSet<>();
@@ -68,8 +69,8 @@ final class ReadCall<A> {
   /**
    * @param demote takes each server that fails or lacks ranges
    * @param candidates the addresses to try, in order; evaluated before each attempt
-   * @param attemptTimeout the timeout per attempt, so that an unreachable server cannot use up the
-   *     whole deadline
+   * @param attemptTimeout returns the timeout of an attempt from the time that remains, so that an
+   *     unreachable server cannot use up the whole deadline
    */
   ReadCall(
       Function<String, Channel> channels,
@@ -80,7 +81,7 @@ final class ReadCall<A> {
       RetryBudget budget,
       Supplier<List<String>> candidates,
       Duration deadline,
-      Duration attemptTimeout,
+      UnaryOperator<Duration> attemptTimeout,
       Attempt<A> attempt) {
     this.channels = channels;
     this.loop = loop;
@@ -149,7 +150,8 @@ final class ReadCall<A> {
     reachability.monitor(
         address, addresses, () -> !result.isDone() && attempts == number, this::next);
     Duration remaining = Duration.ofNanos(Math.max(1, deadlineAt - loop.nanoTime()));
-    Duration timeout = remaining.compareTo(attemptTimeout) < 0 ? remaining : attemptTimeout;
+    Duration limit = attemptTimeout.apply(remaining);
+    Duration timeout = remaining.compareTo(limit) < 0 ? remaining : limit;
     StreamObserver<A> observer =
         new StreamObserver<>() {
           @Override

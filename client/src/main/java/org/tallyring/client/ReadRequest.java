@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.round.SmallReads;
@@ -24,7 +25,7 @@ import org.tallyring.proto.v1.ErrorReason;
  * @param key the key whose owner is tried first; null to use the bootstrap servers
  * @param call sends the request
  * @param converter converts the response to the result
- * @param attemptLimit the timeout of one attempt at one server
+ * @param attemptLimit returns the timeout of an attempt at one server, from the time that remains
  * @param query equal for the requests that may share a result; null if this one never does
  * @param <R> the response type
  * @param <A> the result type
@@ -34,22 +35,19 @@ record ReadRequest<R, A>(
     @Nullable ByteString key,
     ReadCall.Attempt<R> call,
     Function<R, A> converter,
-    Duration attemptLimit,
+    UnaryOperator<Duration> attemptLimit,
     @Nullable Object query) {
 
   private static final int MAX_BYTES = 4 << 20;
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
-  /**
-   * A scan may run for 8 s, and stops when its caller leaves. With a shorter timeout, each attempt
-   * would start it again.
-   */
+  /** A scan may run for 8 s. */
   private static final Duration SCAN_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
   /** Creates a request with the default timeout per attempt. */
   ReadRequest(
       String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> converter) {
-    this(name, key, call, converter, ATTEMPT_TIMEOUT, null);
+    this(name, key, call, converter, _ -> ATTEMPT_TIMEOUT, null);
   }
 
   /** Creates a request to an aggregator, which may have to scan every range. */
@@ -60,8 +58,17 @@ record ReadRequest<R, A>(
         null,
         call,
         converter,
-        SCAN_ATTEMPT_TIMEOUT,
+        ReadRequest::scanAttemptLimit,
         SmallReads.isSmall(query) ? null : query);
+  }
+
+  /**
+   * A query can take several scans, and stops when its caller leaves, so another attempt would
+   * start it again. An attempt therefore leaves only the time of one scan for the next server.
+   */
+  private static Duration scanAttemptLimit(Duration remaining) {
+    Duration limit = remaining.minus(SCAN_ATTEMPT_TIMEOUT);
+    return limit.compareTo(SCAN_ATTEMPT_TIMEOUT) > 0 ? limit : SCAN_ATTEMPT_TIMEOUT;
   }
 
   /** Returns the same request, whose attempts pass through an interceptor. */

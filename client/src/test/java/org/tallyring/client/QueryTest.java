@@ -102,14 +102,17 @@ final class QueryTest {
   }
 
   @Test
-  void attemptTimeoutOfEveryScanExceedsTheServerTimeLimit() {
+  void anAttemptOfAScanLeavesTheTimeOfOneScanForTheNextServer() {
     WindowSelection day = WindowSelection.last(Duration.ofHours(24));
     List<ReadRequest<?, ?>> scans =
         List.of(new QueryCalls("shop", VIEWS).once(), TopK.request("shop", "views", day, 10));
 
     assertThat(scans)
         .allSatisfy(scan ->
-            assertThat(scan.attemptLimit()).as(scan.name()).isGreaterThan(Duration.ofSeconds(8)));
+            assertThat(Stream.of(9, 15, 21, 240).map(Duration::ofSeconds).map(scan.attemptLimit()))
+                .as(scan.name())
+                .map(Duration::toSeconds)
+                .containsExactly(10L, 10L, 11L, 230L));
   }
 
   @Test

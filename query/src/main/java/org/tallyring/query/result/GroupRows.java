@@ -1,5 +1,6 @@
 package org.tallyring.query.result;
 
+import com.google.common.collect.Ordering;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -162,6 +163,22 @@ final class GroupRows {
    * within values, these are the values that have any, by their best count.
    */
   List<KeyRow> labelValues() {
+    List<KeyRow> rows = unsortedLabelValues();
+    rows.sort(valueOrder());
+    return rows;
+  }
+
+  /** The first {@code k} of {@link #labelValues}, without sorting the others. */
+  List<KeyRow> topLabelValues(int k) {
+    return Ordering.from(valueOrder()).leastOf(unsortedLabelValues(), k);
+  }
+
+  private Comparator<KeyRow> valueOrder() {
+    return RowOrder.of(
+        plan.scan().getRankKeys() ? plan.metric().hasMin() : plan.scan().getAscending());
+  }
+
+  private List<KeyRow> unsortedLabelValues() {
     boolean ofKeys = plan.scan().getRankKeys();
     Set<String> withKeys =
         groups.values().stream()
@@ -186,7 +203,6 @@ final class GroupRows {
         }
       }
     }
-    rows.sort(RowOrder.of(ofKeys ? plan.metric().hasMin() : plan.scan().getAscending()));
     return rows;
   }
 }

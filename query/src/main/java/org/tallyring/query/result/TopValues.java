@@ -43,8 +43,7 @@ public final class TopValues {
   public static ScanResponse top(QueryPlan plan, TimedScan time, ScanResponse scan) {
     Set<ByteString> top =
         new GroupRows(plan, new PeriodResult(time, scan, Map.of(), 0))
-            .labelValues().stream()
-                .limit(OmittedTies.rowsToRead(plan))
+            .topLabelValues(OmittedTies.rowsToRead(plan)).stream()
                 .map(KeyRow::getKey)
                 .collect(Collectors.toSet());
     return scan.toBuilder()

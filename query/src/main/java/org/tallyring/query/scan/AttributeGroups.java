@@ -57,8 +57,11 @@ final class AttributeGroups {
       int id = column.idOf(slot);
       List<String> groups = known.get(id);
       if (groups == null) {
+        List<String> values = column.value(id).getValuesList();
         groups =
-            column.value(id).getValuesList().stream().map(grouping::groupOf).distinct().toList();
+            values.size() == 1
+                ? List.of(grouping.groupOf(values.getFirst()))
+                : values.stream().map(grouping::groupOf).distinct().toList();
         if (known.size() < ScanLimits.MAX_ROWS) {
           known.put(id, groups);
         }
@@ -105,7 +108,11 @@ final class AttributeGroups {
 
   /** The number of groups that a key is in. */
   int countOf(int slot) {
-    return groupings.stream().mapToInt(each -> each.apply(slot).size()).reduce(1, (a, b) -> a * b);
+    int count = 1;
+    for (IntFunction<List<String>> grouping : groupings) {
+      count *= grouping.apply(slot).size();
+    }
+    return count;
   }
 
   private List<String> groupsOf(int slot, List<String> labels) {

@@ -94,9 +94,11 @@ public final class ScanLimits {
 
   /** The number of rows around some probes. */
   public static int neighbors(List<ProbePosition> positions) {
-    return positions.stream()
-        .mapToInt(position -> position.getAboveCount() + position.getBelowCount())
-        .sum();
+    int rows = 0;
+    for (ProbePosition position : positions) {
+      rows += position.getAboveCount() + position.getBelowCount();
+    }
+    return rows;
   }
 
   void add(ScanGroupOrBuilder group) {

@@ -126,24 +126,29 @@ final class Views {
     }
   }
 
+  /** The groups of a ranking of label values, merged over the ranges of one request. */
+  private record Groups(ScanResponse result, long bytes) {
+
+    static Groups of(ScanResponse result) {
+      return new Groups(
+          result,
+          HOLDER_BYTES
+              + result.getSerializedSize()
+              + result.getGroupsList().stream()
+                  .mapToLong(group -> GROUP_BYTES + (long) SUM_BYTES * group.getSumsCount())
+                  .sum());
+    }
+  }
+
   private static final class Pins extends Holder {
     final List<Moment> moments = new ArrayList<>();
 
-    /** The groups of a ranking of label values, merged over the ranges of one request. */
-    final List<ScanResponse> groups = new ArrayList<>();
+    final List<Groups> groups = new ArrayList<>();
 
     @Override
     void forEachPart(ObjLongConsumer<Object> visitor) {
       moments.forEach(moment -> forEachPart(moment, visitor));
-      groups.forEach(result -> visitor.accept(result, bytesOf(result)));
-    }
-
-    static long bytesOf(ScanResponse result) {
-      return HOLDER_BYTES
-          + result.getSerializedSize()
-          + result.getGroupsList().stream()
-              .mapToLong(group -> GROUP_BYTES + (long) SUM_BYTES * group.getSumsCount())
-              .sum();
+      groups.forEach(each -> visitor.accept(each.result, each.bytes));
     }
 
     static void forEachPart(Moment moment, ObjLongConsumer<Object> visitor) {
@@ -241,8 +246,9 @@ final class Views {
   }
 
   synchronized void pinGroups(long namespaceUid, long pinId, ScanResponse result, long nowMillis) {
-    addedPins(namespaceUid, pinId, nowMillis).groups.add(result);
-    retain(result, Pins.bytesOf(result));
+    Groups groups = Groups.of(result);
+    addedPins(namespaceUid, pinId, nowMillis).groups.add(groups);
+    retain(result, groups.bytes);
     trim();
   }
 
@@ -261,7 +267,7 @@ final class Views {
 
   /** The groups of a pin id; empty if they have been dropped. */
   synchronized List<ScanResponse> pinnedGroups(long namespaceUid, long pinId, long nowMillis) {
-    return List.copyOf(usedPins(namespaceUid, pinId, nowMillis).groups);
+    return usedPins(namespaceUid, pinId, nowMillis).groups.stream().map(Groups::result).toList();
   }
 
   private Pins usedPins(long namespaceUid, long pinId, long nowMillis) {

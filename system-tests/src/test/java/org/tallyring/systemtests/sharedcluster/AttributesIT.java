@@ -169,24 +169,23 @@ final class AttributesIT {
 
   /** More values than a scan may return, as the variants of a large catalog have. */
   @Test
-  void ranksTheTopOf110000Values() {
+  void ranksTheTopOf250000Values() {
     Tenant shop = shop("");
     try (TallyringClient client = shop.client()) {
       client.setAttributes(() ->
-          IntStream.range(0, 110_003)
-              .mapToObj(i -> Attributes.of("v" + i).set("name", i < 110_000 ? "p" + i : "p7"))
+          IntStream.range(0, 250_003)
+              .mapToObj(i -> Attributes.of("v" + i).set("name", i < 250_000 ? "p" + i : "p7"))
               .iterator());
-      IntStream.range(0, 110_003).forEach(i -> client.record("sold", "v" + i));
-      client.record(Increment.builder("sold", "v109999").delta(2).build());
+      IntStream.range(0, 250_003).forEach(i -> client.record("sold", "v" + i));
+      client.record(Increment.builder("sold", "v249999").delta(2).build());
       client.flush();
 
-      // The client ends an attempt after 10 s, and the next one starts anew.
       QueryResult top =
           client.query(Query.of("sold").by("name").k(3), Waits.TIMEOUT.multipliedBy(4));
       assertThat(top.rows())
           .map(row -> row.value() + "=" + row.count())
-          .containsExactly("p7=4", "p109999=3", "p0=1");
-      assertThat(top.others()).isEqualTo(109_997);
+          .containsExactly("p7=4", "p249999=3", "p0=1");
+      assertThat(top.others()).isEqualTo(249_997);
     } finally {
       cluster.tally().succeed("namespace delete --yes " + shop.name());
     }

@@ -18,6 +18,7 @@ public final class ValueBytes {
   static final byte[] NONE = {};
 
   private static final String END = "\0";
+  private static final Splitter ELEMENTS = Splitter.on(END.charAt(0)).omitEmptyStrings();
 
   private ValueBytes() {}
 
@@ -36,10 +37,9 @@ public final class ValueBytes {
 
   static AttributeValue decode(byte[] bytes) {
     String text = new String(bytes, UTF_8);
-    return AttributeValue.newBuilder()
-        .addAllValues(Splitter.on(END).omitEmptyStrings().split(text))
-        .setList(text.endsWith(END))
-        .build();
+    AttributeValue.Builder value = AttributeValue.newBuilder().setList(text.endsWith(END));
+    ELEMENTS.split(text).forEach(value::addValues);
+    return value.build();
   }
 
   /** Whether bytes from a snapshot are the form of a valid value. */
