@@ -30,9 +30,33 @@ final class DeterminismTest {
               "\\.(Thread|util\\.Timer|\\w*ThreadPoolExecutor|Loop|\\w*Random)\\.<init>",
               "\\.(Executors|ForkJoinPool|ThreadLocalRandom|Stopwatch|LoggingScheduler|SystemEnvironment)\\.",
               "Math\\.random|randomUUID|\\.parallel(Stream)?\\(|\\.ofProcess\\(",
-              "^java\\..*\\.(sleep|wait|await)\\(|Future\\.get\\(",
+              "\\.Thread\\.(of(Virtual|Platform)|startVirtualThread)\\(",
               "CompletableFuture\\.(orTimeout|completeOnTimeout|delayedExecutor)",
               "CompletableFuture\\.\\w+Async\\((?!.*Executor)"));
+
+  private static final Pattern BLOCKING =
+      Pattern.compile(
+          String.join(
+              "|",
+              "^java\\..*\\.(sleep|wait|await|awaitNanos|awaitUninterruptibly)\\(",
+              "Future\\.(get|join)\\(|Thread\\.join\\(|Futures\\.get(Unc|C)hecked",
+              "LockSupport\\.park|Semaphore\\.acquire|Blocking\\w+\\.(take|put)",
+              "\\.Uninterruptibles\\."));
+
+  /** The simulation has one thread. {@code resultNow} reads a future that is known to be done. */
+  @ArchTest
+  static final ArchRule nothingBlocks =
+      noClasses()
+          .that()
+          .haveNameMatching(SIMULATED)
+          // Only an admin call runs its blocking methods, and the simulation makes none.
+          .and()
+          .doNotHaveSimpleName("HistoryRepair")
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.<JavaAccess<?>>describe(
+                  "the thread blocks",
+                  access -> BLOCKING.matcher(access.getTarget().getFullName()).find()));
 
   @ArchTest
   static final ArchRule threadsClocksAndRandomnessAreInjected =

@@ -28,7 +28,7 @@ final class RangeFanOut {
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
         .thenApply(all -> {
           for (int i = 0; i < queried.size(); i++) {
-            A response = responses.get(i).join();
+            A response = responses.get(i).resultNow();
             if (response != null) {
               collector.accept(queried.get(i), response);
             }

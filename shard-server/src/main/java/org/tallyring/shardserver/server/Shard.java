@@ -46,9 +46,6 @@ public final class Shard implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(Shard.class);
 
-  /** The first heartbeats may time out in a process that has just started. */
-  private static final int CLOCK_ATTEMPTS = 5;
-
   private final String id;
   private final ShardServerSettings settings;
   private final Coordination coordination;
@@ -191,12 +188,9 @@ public final class Shard implements AutoCloseable {
     repeat(ranges::maintain, Duration.ofSeconds(10));
   }
 
-  /** Blocks for a few seconds at most, so that a wrong clock is outvoted before the shard joins. */
-  void compareClocks() {
-    boolean complete = settings.isSingleProcess();
-    for (int i = 0; i < CLOCK_ATTEMPTS && !complete; i++) {
-      complete = monitor.compareClocks().join();
-    }
+  /** Collects the votes for the clock once. Completes with whether every peer has voted. */
+  CompletableFuture<Boolean> compareClocks() {
+    return monitor.compareClocks();
   }
 
   void reportDisk(Supplier<Optional<String>> problem) {

@@ -59,6 +59,9 @@ public final class ShardServer implements AutoCloseable {
 
   private static final long RELEASE_SECONDS = 10;
 
+  /** The first heartbeats may time out in a process that has just started. */
+  private static final int CLOCK_ATTEMPTS = 5;
+
   private final ShardServerSettings settings;
   private final Coordination coordination;
   private final ShardClock clock;
@@ -207,10 +210,18 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
+  /** Blocks for a few seconds at most, so that a wrong clock is outvoted before the shard joins. */
+  private void compareClocks() {
+    boolean complete = settings.isSingleProcess();
+    for (int i = 0; i < CLOCK_ATTEMPTS && !complete; i++) {
+      complete = shard.compareClocks().join();
+    }
+  }
+
   private void start() throws IOException {
     String address = settings.host() + ":" + endpoint.start();
     requireUniqueId(address);
-    shard.compareClocks();
+    compareClocks();
     Member fixed =
         Member.newBuilder()
             .setAddress(address)

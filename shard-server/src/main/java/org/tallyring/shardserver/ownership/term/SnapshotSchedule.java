@@ -261,9 +261,9 @@ final class SnapshotSchedule {
     CompletableFuture<List<byte[]>> written =
         throttle.write(() -> {
           captured.complete(checkpoint(range));
-          return captured.join().cut();
+          return captured.resultNow().cut();
         });
-    store(range, captured.join(), written);
+    store(range, captured.resultNow(), written);
   }
 
   private RangeCheckpoint checkpoint(ServingResources range) {
