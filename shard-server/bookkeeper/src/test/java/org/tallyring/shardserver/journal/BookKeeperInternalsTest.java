@@ -15,7 +15,7 @@ import org.apache.bookkeeper.net.BookieId;
 import org.junit.jupiter.api.Test;
 import org.tallyring.testkit.MainClasses;
 
-/** Limits the code that must be checked when BookKeeper is upgraded; see CONTRIBUTING.md. */
+/** Limits the code that must be checked when BookKeeper is upgraded; see this module's README. */
 final class BookKeeperInternalsTest {
 
   private static final DescribedPredicate<JavaClass> CLIENT_API =
