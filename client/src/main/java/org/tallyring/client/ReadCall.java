@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.Reachability;
@@ -56,7 +55,7 @@ final class ReadCall<A> {
   private final RetryBudget budget;
   private final Supplier<List<String>> candidates;
   private final Attempt<A> attempt;
-  private final UnaryOperator<Duration> attemptTimeout;
+  private final Duration attemptTimeout;
   private final long deadlineAt;
   private final CompletableFuture<A> result = new CompletableFuture<>();
   private final Set<String> withoutService = new HashSet<>();
@@ -69,8 +68,8 @@ final class ReadCall<A> {
   /**
    * @param demote takes each server that fails or lacks ranges
    * @param candidates the addresses to try, in order; evaluated before each attempt
-   * @param attemptTimeout returns the timeout of an attempt from the time that remains, so that an
-   *     unreachable server cannot use up the whole deadline
+   * @param attemptTimeout the timeout per attempt, so that an unreachable server cannot use up the
+   *     whole deadline
    */
   ReadCall(
       Function<String, Channel> channels,
@@ -81,7 +80,7 @@ final class ReadCall<A> {
       RetryBudget budget,
       Supplier<List<String>> candidates,
       Duration deadline,
-      UnaryOperator<Duration> attemptTimeout,
+      Duration attemptTimeout,
       Attempt<A> attempt) {
     this.channels = channels;
     this.loop = loop;
@@ -150,8 +149,7 @@ final class ReadCall<A> {
     reachability.monitor(
         address, addresses, () -> !result.isDone() && attempts == number, this::next);
     Duration remaining = Duration.ofNanos(Math.max(1, deadlineAt - loop.nanoTime()));
-    Duration limit = attemptTimeout.apply(remaining);
-    Duration timeout = remaining.compareTo(limit) < 0 ? remaining : limit;
+    Duration timeout = remaining.compareTo(attemptTimeout) < 0 ? remaining : attemptTimeout;
     StreamObserver<A> observer =
         new StreamObserver<>() {
           @Override

@@ -9,14 +9,15 @@ import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.QueryRequest;
 
 /**
  * A unary request to the cluster, for blocking or asynchronous execution.
@@ -25,7 +26,7 @@ import org.tallyring.proto.v1.ErrorReason;
  * @param key the key whose owner is tried first; null to use the bootstrap servers
  * @param call sends the request
  * @param converter converts the response to the result
- * @param attemptLimit returns the timeout of an attempt at one server, from the time that remains
+ * @param attemptLimit the timeout of one attempt at one server
  * @param query equal for the requests that may share a result; null if this one never does
  * @param <R> the response type
  * @param <A> the result type
@@ -35,19 +36,28 @@ record ReadRequest<R, A>(
     @Nullable ByteString key,
     ReadCall.Attempt<R> call,
     Function<R, A> converter,
-    UnaryOperator<Duration> attemptLimit,
+    Duration attemptLimit,
     @Nullable Object query) {
 
   private static final int MAX_BYTES = 4 << 20;
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A scan may run for 8 s. */
+  /**
+   * A scan may run for 8 s, and stops when its caller leaves. With a shorter timeout, each attempt
+   * would start it again.
+   */
   private static final Duration SCAN_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * The top values of an attribute can take any number of scans, each of which the server limits.
+   * Probes still move such a query away from a silent server.
+   */
+  private static final Duration NO_ATTEMPT_TIMEOUT = ChronoUnit.FOREVER.getDuration();
 
   /** Creates a request with the default timeout per attempt. */
   ReadRequest(
       String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> converter) {
-    this(name, key, call, converter, _ -> ATTEMPT_TIMEOUT, null);
+    this(name, key, call, converter, ATTEMPT_TIMEOUT, null);
   }
 
   /** Creates a request to an aggregator, which may have to scan every range. */
@@ -58,17 +68,10 @@ record ReadRequest<R, A>(
         null,
         call,
         converter,
-        ReadRequest::scanAttemptLimit,
+        query instanceof QueryRequest grouped && grouped.getByCount() > 0
+            ? NO_ATTEMPT_TIMEOUT
+            : SCAN_ATTEMPT_TIMEOUT,
         SmallReads.isSmall(query) ? null : query);
-  }
-
-  /**
-   * A query can take several scans, and stops when its caller leaves, so another attempt would
-   * start it again. An attempt therefore leaves only the time of one scan for the next server.
-   */
-  private static Duration scanAttemptLimit(Duration remaining) {
-    Duration limit = remaining.minus(SCAN_ATTEMPT_TIMEOUT);
-    return limit.compareTo(SCAN_ATTEMPT_TIMEOUT) > 0 ? limit : SCAN_ATTEMPT_TIMEOUT;
   }
 
   /** Returns the same request, whose attempts pass through an interceptor. */

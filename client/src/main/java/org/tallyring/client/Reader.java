@@ -15,7 +15,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -228,13 +227,13 @@ final class Reader implements AutoCloseable {
   private <R> ReadCall<R> toAnyServer(ReadCall.Attempt<R> attempt, Duration timeout) {
     List<String> candidates = feed.servers();
     Duration attemptTimeout = timeout.dividedBy(Math.min(candidates.size(), MAX_TIMEOUT_SHARES));
-    return call(() -> candidates, timeout, _ -> attemptTimeout, attempt);
+    return call(() -> candidates, timeout, attemptTimeout, attempt);
   }
 
   private <R> ReadCall<R> call(
       Supplier<List<String>> candidates,
       Duration timeout,
-      UnaryOperator<Duration> attemptTimeout,
+      Duration attemptTimeout,
       ReadCall.Attempt<R> attempt) {
     return new ReadCall<>(
         this::channel,

@@ -29,7 +29,8 @@ import org.tallyring.topology.window.WindowLevel;
  *
  * <p>Concurrent small reads share one message, and each keeps its own deadline and error. That
  * applies to counts of up to 8 keys, and to ranks with up to 10 neighbors and without groups or
- * steps. An attempt to read times out after 10 seconds, and is retried until the deadline.
+ * steps. An attempt to read times out after at most 10 seconds, and is retried until the deadline.
+ * An attempt of a query with groups has the whole deadline.
  *
  * <p>The callbacks of futures run one at a time. Each blocked callback occupies a thread, so use
  * your own executor if many of them block. An exception from a callback or a listener is logged,

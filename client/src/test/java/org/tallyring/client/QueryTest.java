@@ -102,17 +102,21 @@ final class QueryTest {
   }
 
   @Test
-  void anAttemptOfAScanLeavesTheTimeOfOneScanForTheNextServer() {
+  void attemptTimeoutOfEveryScanExceedsTheServerTimeLimit() {
     WindowSelection day = WindowSelection.last(Duration.ofHours(24));
     List<ReadRequest<?, ?>> scans =
         List.of(new QueryCalls("shop", VIEWS).once(), TopK.request("shop", "views", day, 10));
 
     assertThat(scans)
         .allSatisfy(scan ->
-            assertThat(Stream.of(9, 15, 21, 240).map(Duration::ofSeconds).map(scan.attemptLimit()))
-                .as(scan.name())
-                .map(Duration::toSeconds)
-                .containsExactly(10L, 10L, 11L, 230L));
+            assertThat(scan.attemptLimit()).as(scan.name()).isGreaterThan(Duration.ofSeconds(8)));
+  }
+
+  @Test
+  void anAttemptOfAQueryWithGroupsHasTheWholeDeadline() {
+    assertThat(new QueryCalls("shop", VIEWS.by("name")).once().attemptLimit())
+        .isGreaterThan(Duration.ofDays(365));
+    assertThat(new QueryCalls("shop", VIEWS).once().attemptLimit()).hasSeconds(10);
   }
 
   @Test
