@@ -31,6 +31,7 @@ final class DeterminismTest {
               "\\.(Executors|ForkJoinPool|ThreadLocalRandom|Stopwatch|LoggingScheduler|SystemEnvironment)\\.",
               "Math\\.random|randomUUID|\\.parallel(Stream)?\\(|\\.ofProcess\\(",
               "\\.Thread\\.(of(Virtual|Platform)|startVirtualThread)\\(",
+              "^java\\..*\\.(sleep|wait|await)\\(|Future\\.get\\(",
               "CompletableFuture\\.(orTimeout|completeOnTimeout|delayedExecutor)",
               "CompletableFuture\\.\\w+Async\\((?!.*Executor)"));
 
@@ -38,8 +39,8 @@ final class DeterminismTest {
       Pattern.compile(
           String.join(
               "|",
-              "^java\\..*\\.(sleep|wait|await|awaitNanos|awaitUninterruptibly)\\(",
-              "Future\\.(get|join)\\(|Thread\\.join\\(|Futures\\.get(Unc|C)hecked",
+              "^java\\..*\\.await(Nanos|Uninterruptibly)\\(",
+              "(Future|Thread)\\.join\\(|Futures\\.get(Unc|C)hecked",
               "LockSupport\\.park|Semaphore\\.acquire|Blocking\\w+\\.(take|put)",
               "\\.Uninterruptibles\\."));
 
