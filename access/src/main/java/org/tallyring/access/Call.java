@@ -60,7 +60,7 @@ public final class Call {
     memory = new CallMemory(this);
   }
 
-  /** Returns the call that a handler of grpc-java serves, or that {@link #carry} has set. */
+  /** Returns the call that a handler of grpc-java serves, or that {@link #runBlocking} runs. */
   public static Call current() {
     return Objects.requireNonNull(currentOrNull(), "this thread serves no call");
   }
@@ -69,15 +69,12 @@ public final class Call {
     return KEY.get();
   }
 
-  /** Makes this the current call, for the gRPC calls that it causes. */
-  public <T> T carry(Supplier<T> calls) {
-    Context context = in(Context.current());
-    Context previous = context.attach();
-    try {
-      return calls.get();
-    } finally {
-      context.detach(previous);
-    }
+  /**
+   * Runs the handler of a cold call on a virtual thread, as the current call. The end of the call
+   * cancels it; see {@link Blocking}.
+   */
+  public <T> CompletableFuture<T> runBlocking(Supplier<T> handler) {
+    return whileOpen(Blocking.start(in(Context.ROOT).withCancellation(), handler));
   }
 
   Context in(Context context) {

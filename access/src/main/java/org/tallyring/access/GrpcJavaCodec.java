@@ -66,6 +66,12 @@ public final class GrpcJavaCodec {
               }
             });
     for (ServiceDescriptor service : table.services()) {
+      for (MethodDescriptor<?, ?> method : service.getMethods()) {
+        if (table.find("/" + method.getFullMethodName()) == null) {
+          throw new IllegalStateException(
+              method.getFullMethodName() + " has no handler; add its row");
+        }
+      }
       List<ServerMethodDefinition<?, ?>> methods =
           table.rows().stream()
               .filter(row -> service.getName().equals(row.method.getServiceName()))

@@ -87,8 +87,7 @@ public final class MethodPolicies {
         AdminServiceGrpc.getRecordRecoveredMethod(),
         MethodPolicy.of(RequiredPermission.of(Role.ADMIN)).queuedAs(CallClass.BATCH));
     put(AdminServiceGrpc.getGetMetricStatsMethod(), RequiredPermission.of(Role.READ));
-    // Only the cluster's operator sets limits, so that a tenant cannot raise its own.
-    put(AdminServiceGrpc.getSetNamespaceLimitsMethod(), CHANGE_CLUSTER);
+
     put(AdminServiceGrpc.getGetNamespaceUseMethod(), RequiredPermission.of(Role.READ));
     // UsageAccess limits it to the namespaces that the caller may read.
     put(AdminServiceGrpc.getGetUsageMethod(), RequiredPermission.AUTHENTICATED);
@@ -113,36 +112,22 @@ public final class MethodPolicies {
     put(
         AdminServiceGrpc.getDeleteSnapshotMethod(),
         new RequiredPermission(Scope.CLUSTER_OR_OWN_NAMESPACES, Role.ADMIN));
-    put(AdminServiceGrpc.getRestoreSnapshotMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getExportSnapshotMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getImportSnapshotMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getBackUpRangeMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getRecordTaskSuccessMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getUpdateClusterMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getCountReplicasMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getRepairTimeMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getHoldUpgradeMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getFinalizeUpgradeMethod(), CHANGE_CLUSTER);
 
     put(AdminServiceGrpc.getGetStatusMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getListRangesMethod(), SEE_CLUSTER);
     put(AdminServiceGrpc.getListBookiesMethod(), SEE_CLUSTER);
-    put(AdminServiceGrpc.getRemoveBookieMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getAcceptBookieLossMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getDrainShardMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getCancelDrainMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getRebalanceMethod(), CHANGE_CLUSTER);
-    // These read whole journals, which contain the keys and users of all namespaces.
-    put(AdminServiceGrpc.getVerifyRangesMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getReadLogMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getRepairHistoryMethod(), CHANGE_CLUSTER);
+
     put(
         AdminServiceGrpc.getReadCountedMethod(),
         MethodPolicy.of(CHANGE_CLUSTER).queuedAs(CallClass.SCAN));
-    put(AdminServiceGrpc.getHoldJournalMethod(), CHANGE_CLUSTER);
-    put(AdminServiceGrpc.getListHoldsMethod(), CHANGE_CLUSTER);
     // ResponseFilter removes the ids.
     put(AdminServiceGrpc.getListIncrementsMethod(), READ.queuedAs(CallClass.EXPORT));
+
+    // The rest is for the cluster's operator. It includes limits, so that a tenant cannot raise its
+    // own, and whole journals, which contain the keys and users of all namespaces.
+    AdminServiceGrpc.getServiceDescriptor().getMethods().stream()
+        .filter(method -> !BY_METHOD.containsKey(method.getFullMethodName()))
+        .forEach(method -> put(method, CHANGE_CLUSTER));
 
     RangeServiceGrpc.getServiceDescriptor()
         .getMethods()

@@ -21,11 +21,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MethodTable {
 
-  /** Serves a unary call. It must not block, and may throw to reject the call. */
+  /** Serves a hot unary call. It must not block, and may throw to reject the call. */
   @FunctionalInterface
   public interface Handler<Q, R> {
     /** The future is cancelled if the caller leaves. */
     CompletableFuture<R> handle(Call call, Q request);
+  }
+
+  /** Serves a cold unary call on a virtual thread. It may wait through {@link Blocking}. */
+  @FunctionalInterface
+  public interface BlockingHandler<Q, R> {
+    R handle(Call call, Q request);
   }
 
   /** Finds a response that was kept. Such a call never queues, as a rejection would cost more. */
@@ -98,6 +104,13 @@ public final class MethodTable {
   @CanIgnoreReturnValue
   public <Q, R> MethodTable add(MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
     return add(method, (call, request) -> null, handler);
+  }
+
+  /** As {@link #add(MethodDescriptor, Handler)}, for a cold method. */
+  @CanIgnoreReturnValue
+  public <Q, R> MethodTable addBlocking(
+      MethodDescriptor<Q, R> method, BlockingHandler<Q, R> handler) {
+    return add(method, (call, request) -> call.runBlocking(() -> handler.handle(call, request)));
   }
 
   /** As {@link #add(MethodDescriptor, Handler)}, for a method whose responses are kept. */

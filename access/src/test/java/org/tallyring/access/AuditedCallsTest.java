@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -44,6 +43,7 @@ final class AuditedCallsTest {
 
   private final List<String> audit = new ArrayList<>();
   private Instant now = Instant.parse("2026-12-21T10:00:00Z");
+  private final AuditLog log = new AuditLog(namespace -> Optional.of(SHOP), () -> now, audit::add);
   private boolean watchCancelled;
   private Authenticator authenticator;
   private Server server;
@@ -53,15 +53,18 @@ final class AuditedCallsTest {
   private final class Shard extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void setWebhook(SetWebhookRequest request, StreamObserver<SetWebhookResponse> call) {
-      if (!request.getWebhook().equals(WEBHOOK)) {
-        call.onError(
-            Status.INVALID_ARGUMENT
-                .withDescription("webhook.url: " + request.getWebhook().getUrl())
-                .asException());
-        return;
-      }
-      call.onNext(SetWebhookResponse.newBuilder().setNamespace(SHOP).setSecret("whsec_1").build());
+      call.onNext(
+          log.around(AdminServiceGrpc.getSetWebhookMethod(), request, () -> stored(request)));
       call.onCompleted();
+    }
+
+    private static SetWebhookResponse stored(SetWebhookRequest request) {
+      if (!request.getWebhook().equals(WEBHOOK)) {
+        throw Status.INVALID_ARGUMENT
+            .withDescription("webhook.url: " + request.getWebhook().getUrl())
+            .asRuntimeException();
+      }
+      return SetWebhookResponse.newBuilder().setNamespace(SHOP).setSecret("whsec_1").build();
     }
 
     @Override
@@ -80,10 +83,8 @@ final class AuditedCallsTest {
             .add("ada", Grant.parse("", "admin:shop"), LocalDate.parse("2026-12-22"));
     authenticator = Authenticator.of(new AuthSettings(callers, null), () -> now);
     String name = InProcessServerBuilder.generateName();
-    var audited = new AuditInterceptor(namespace -> Optional.of(SHOP), () -> now, audit::add);
-    server =
-        GatedServer.start(
-            name, authenticator, List.of(ServerInterceptors.intercept(new Shard(), audited)));
+
+    server = GatedServer.start(name, authenticator, List.of(new Shard().bindService()));
     channel = InProcessChannelBuilder.forName(name).directExecutor().build();
     Metadata headers = new Metadata();
     headers.put(ShownToken.AUTHORIZATION, "Bearer " + token);

@@ -69,14 +69,17 @@ public final class InProcessShard {
     } catch (RuntimeException | Error rejected) {
       response = CompletableFuture.failedFuture(rejected);
     }
-    var _ =
-        response.isDone()
-            ? response.whenComplete(call::end)
-            : response.whenCompleteAsync(call::end, await(call, nanos));
+    if (response.isDone()) {
+      var _ = response.whenComplete(call::end);
+    } else {
+      CompletableFuture<R> pending = response;
+      var _ =
+          pending.whenCompleteAsync(call::end, await(call, nanos, () -> handler.abandon(pending)));
+    }
     return call;
   }
 
-  private Executor await(CallFuture<?> call, long nanos) {
+  private Executor await(CallFuture<?> call, long nanos, Runnable onEnd) {
     Executor executor = continuations.get();
     DeadlineQueue.Timeout timeout =
         timeouts.add(
@@ -85,7 +88,11 @@ public final class InProcessShard {
               Throwable failure = live ? timedOut() : left();
               executor.execute(() -> call.onError(failure));
             });
-    var _ = call.whenComplete((response, failure) -> timeout.cancel());
+    var _ =
+        call.whenComplete((response, failure) -> {
+          timeout.cancel();
+          onEnd.run();
+        });
     return executor;
   }
 

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.collect.Iterables;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -134,6 +135,9 @@ public final class ShardCalls {
       String address, MethodDescriptor<Q, R> method, Q request, CallOptions options) {
     Departure departure = new Departure();
     ClientCall<Q, R> call;
+    // Callers share scans, rounds and definitions, so the context of one must not cancel the call.
+    Context detached = Context.current().fork();
+    Context previous = detached.attach();
     try {
       call =
           rounds
@@ -146,6 +150,8 @@ public final class ShardCalls {
               ErrorReason.ERROR_REASON_NOT_READY,
               "shard at " + address + " is unreachable: " + malformed.getMessage(),
               RETRY_DELAY));
+    } finally {
+      detached.detach(previous);
     }
     CallFuture<R> future =
         new CallFuture<>(

@@ -1,12 +1,11 @@
 package org.tallyring.aggregator.collect;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
@@ -29,49 +28,35 @@ public final class StatusCall {
 
   private StatusCall() {}
 
-  /** Never fails: without a shard, the status says so. */
-  public static CompletableFuture<GetStatusResponse> start(ShardCalls calls, String cluster) {
+  /** Blocks. Without a shard, the status says so. */
+  public static GetStatusResponse read(ShardCalls calls, String cluster) {
     List<String> addresses = calls.rotatedAddresses();
-    CompletableFuture<GetStatusResponse> result = new CompletableFuture<>();
-    AtomicReference<GetStatusResponse> fallback =
-        new AtomicReference<>(withoutShards(cluster, addresses));
-    Consumer<GetStatusResponse> onStatus =
-        status -> {
-          if (status.getProblemsList().stream()
-              .anyMatch(each -> each.getCode().equals(NO_QUORUM))) {
-            fallback.set(status);
-          } else {
-            result.complete(status);
-          }
-        };
-    CompletableFuture<?> first = attempt(calls, addresses.stream().limit(1), onStatus);
-    CompletableFuture<?> others =
-        first
-            .copy()
-            .completeOnTimeout(null, HEDGE_DELAY.toMillis(), TimeUnit.MILLISECONDS)
-            .thenCompose(done ->
-                attempt(
-                    calls,
-                    addresses.stream().skip(1).limit(result.isDone() ? 0 : MAX_HEDGES),
-                    onStatus));
-    var _ = first.runAfterBoth(others, () -> result.complete(fallback.get()));
-    return result;
+    List<CompletableFuture<GetStatusResponse>> pending = new ArrayList<>();
+    addresses.stream().limit(1).forEach(first -> pending.add(start(calls, first)));
+    if (pending.isEmpty()
+        || !isConclusive(Blocking.awaitOr(pending.getFirst(), HEDGE_DELAY, null))) {
+      addresses.stream().skip(1).limit(MAX_HEDGES).forEach(next -> pending.add(start(calls, next)));
+    }
+    GetStatusResponse status = null;
+    while (!pending.isEmpty() && !isConclusive(status)) {
+      CompletableFuture<GetStatusResponse> done = Blocking.awaitAny(pending);
+      pending.remove(done);
+      status = done.isCompletedExceptionally() ? status : done.resultNow();
+    }
+    return status == null ? withoutShards(cluster, addresses) : status;
   }
 
-  private static CompletableFuture<Void> attempt(
-      ShardCalls calls, Stream<String> addresses, Consumer<GetStatusResponse> onStatus) {
-    return CompletableFuture.allOf(
-        addresses
-            .map(address ->
-                calls
-                    .to(
-                        address,
-                        AdminServiceGrpc.getGetStatusMethod(),
-                        GetStatusRequest.getDefaultInstance(),
-                        TIMEOUT)
-                    .thenAccept(onStatus)
-                    .exceptionally(failure -> null))
-            .toArray(CompletableFuture<?>[]::new));
+  private static CompletableFuture<GetStatusResponse> start(ShardCalls calls, String address) {
+    return calls.to(
+        address,
+        AdminServiceGrpc.getGetStatusMethod(),
+        GetStatusRequest.getDefaultInstance(),
+        TIMEOUT);
+  }
+
+  private static boolean isConclusive(@Nullable GetStatusResponse status) {
+    return status != null
+        && status.getProblemsList().stream().noneMatch(each -> each.getCode().equals(NO_QUORUM));
   }
 
   private static GetStatusResponse withoutShards(String cluster, List<String> addresses) {

@@ -1,5 +1,8 @@
 package org.tallyring.aggregator.grpc;
 
+import static org.tallyring.access.Blocking.await;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
@@ -8,23 +11,26 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.ServerCalls;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.access.Call;
 import org.tallyring.access.MethodTable;
-import org.tallyring.access.MethodTable.Handler;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.DefinitionChanges;
+import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.aggregator.collect.StatusCall;
 import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.DeleteNamespaceRequest;
+import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 
 /**
- * Forwards the admin calls of gRPC clients and REST routes to any live shard. Thread-safe.
+ * Forwards the admin calls of gRPC clients and REST routes to any live shard. Its methods block,
+ * and serve the {@linkplain Call#current current call}. Thread-safe.
  *
  * <p>A method's declaration in {@code admin_service.proto} decides how it is forwarded:
  *
@@ -41,63 +47,68 @@ public final class ForwardedAdminService {
 
   private final Cluster cluster;
   private final ShardCalls calls;
-  private final DefinitionChanges changes;
+  private final NamespaceCache namespaces;
 
   /** The unary methods that need more than their declaration implies. */
-  private final Map<MethodDescriptor<?, ?>, Handler<?, ?>> overrides = new HashMap<>();
+  private final Map<MethodDescriptor<?, ?>, Function<?, ?>> overrides = new HashMap<>();
 
   public ForwardedAdminService(
-      Cluster cluster, ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
+      Cluster cluster, ShardCalls calls, NamespaceCache namespaces, QueryWatches watches) {
     this.cluster = cluster;
     this.calls = calls;
-    this.changes = changes;
+    this.namespaces = namespaces;
     override(
         AdminServiceGrpc.getGetStatusMethod(),
-        (call, request) -> StatusCall.start(calls, cluster.topology().topology().getCluster()));
-    override(
-        AdminServiceGrpc.getDeleteNamespaceMethod(),
-        (call, request) -> changes.delete(request, call.timeout()));
+        request -> StatusCall.read(calls, cluster.topology().topology().getCluster()));
+    override(AdminServiceGrpc.getDeleteNamespaceMethod(), this::deleteNamespace);
     override(
         AdminServiceGrpc.getGetNamespaceUseMethod(),
-        (call, request) ->
-            forward(call, AdminServiceGrpc.getGetNamespaceUseMethod(), request)
-                .thenApply(used -> watches.added(request.getNamespace(), used)));
+        request ->
+            watches.added(
+                request.getNamespace(),
+                forward(AdminServiceGrpc.getGetNamespaceUseMethod(), request)));
   }
 
-  private <Q, R> void override(MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+  private <Q, R> void override(MethodDescriptor<Q, R> method, Function<Q, R> handler) {
     overrides.put(method, handler);
   }
 
-  /** Makes a unary call, on behalf of a call and within its timeout. */
+  /** Makes a unary call, within the timeout of the current one. */
+  @CanIgnoreReturnValue
   @SuppressWarnings("unchecked") // An override is stored under the method whose types it has.
-  public <Q, R> CompletableFuture<R> call(Call call, MethodDescriptor<Q, R> method, Q request) {
-    var override = (Handler<Q, R>) overrides.get(method);
-    return call.carry(
-        () -> override == null ? forward(call, method, request) : override.handle(call, request));
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+    var override = (Function<Q, R>) overrides.get(method);
+    return override == null ? forward(method, request) : override.apply(request);
   }
 
-  /** Makes a server-streaming call without a timeout, and returns its last message. */
-  public <Q, R> CompletableFuture<R> callForLast(
-      Call call, MethodDescriptor<Q, R> method, Q request) {
-    return call.carry(() -> calls.toAnyForLast(method, request))
-        .thenApply(last -> {
-          evictIfRestored(last);
-          return last;
-        });
+  /**
+   * Makes a server-streaming call without a timeout, and returns its last message. The call
+   * continues if the caller leaves.
+   */
+  public <Q, R> R callForLast(MethodDescriptor<Q, R> method, Q request) {
+    R last = Blocking.toCompletion(() -> await(calls.toAnyForLast(method, request)));
+    evictIfRestored(last);
+    return last;
   }
 
-  private <Q, R> CompletableFuture<R> forward(Call call, MethodDescriptor<Q, R> method, Q request) {
+  private <Q, R> R forward(MethodDescriptor<Q, R> method, Q request) {
+    Call call = Call.current();
+    Retry retry = method.isIdempotent() ? Retry.SAFE : Retry.UNSAFE;
+    R response = await(call.whileOpen(calls.toAny(method, request, call.timeout(), retry)));
     FieldDescriptor stored = storedDefinition(method);
-    if (stored == null) {
-      Retry repeat = method.isIdempotent() ? Retry.SAFE : Retry.UNSAFE;
-      return calls.toAny(method, request, call.timeout(), repeat);
+    if (stored != null && !isDryRun((Message) request)) {
+      namespaces.put((NamespaceDefinition) ((Message) response).getField(stored));
     }
-    return changes.change(
-        method,
-        request,
-        isDryRun((Message) request),
-        response -> (NamespaceDefinition) ((Message) response).getField(stored),
-        call.timeout());
+    return response;
+  }
+
+  private DeleteNamespaceResponse deleteNamespace(DeleteNamespaceRequest request) {
+    try {
+      return forward(AdminServiceGrpc.getDeleteNamespaceMethod(), request);
+    } finally {
+      // Also after a failure, because the deletion may have been applied.
+      namespaces.remove(request.getName());
+    }
   }
 
   /**
@@ -127,7 +138,7 @@ public final class ForwardedAdminService {
   private void evictIfRestored(Object response) {
     if (response instanceof RestoreSnapshotResponse restored
         && !restored.getNamespace().isEmpty()) {
-      changes.restored(restored.getNamespace());
+      namespaces.remove(restored.getNamespace());
     }
   }
 
@@ -139,7 +150,7 @@ public final class ForwardedAdminService {
 
   private <Q, R> void add(MethodTable table, MethodDescriptor<Q, R> method) {
     switch (method.getType()) {
-      case UNARY -> table.add(method, (call, request) -> call(call, method, request));
+      case UNARY -> table.addBlocking(method, (call, request) -> call(method, request));
       case SERVER_STREAMING ->
           table.addStream(
               method,

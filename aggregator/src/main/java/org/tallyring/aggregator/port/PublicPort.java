@@ -33,6 +33,7 @@ import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.Blocking;
 import org.tallyring.access.Gate;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerLimits;
@@ -99,6 +100,7 @@ public final class PublicPort implements AutoCloseable {
     vertx = Vertx.builder().with(options).withTransport(sockets).build();
     http2 = new Http2Connections(vertx, HTTP2_AGE);
     eventLoops().forEach(control::watch);
+    control.watch(Blocking.THREADS);
   }
 
   /**

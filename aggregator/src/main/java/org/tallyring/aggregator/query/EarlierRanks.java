@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.query;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
@@ -9,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.tallyring.access.Blocking;
+import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.PageCursor;
@@ -21,6 +23,7 @@ import org.tallyring.proto.internal.v1.ScanColumn;
 import org.tallyring.proto.internal.v1.ScanGroup;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.QueryRow;
@@ -31,35 +34,27 @@ import org.tallyring.query.result.PeriodResult;
 
 /**
  * Finds the counts and ranks that the keys of a result had in the period that it is compared with.
+ * Blocks.
  */
 record EarlierRanks(QueryPlan plan, QueryScans scans) {
 
-  CompletableFuture<PeriodResult> of(TimedScan earlier, CompletableFuture<PeriodResult> present) {
-    return leaders(earlier)
-        .thenCombine(
-            present,
-            (leaders, result) ->
-                withKeysOf(leaders, result)
-                    .thenCompose(ranked -> withUnrankedKeysOf(ranked, result)))
-        .thenCompose(Function.identity());
+  /** Completes the {@link #leaders} with the keys of the present result. */
+  PeriodResult of(PeriodResult leaders, PeriodResult present) {
+    return withUnrankedKeysOf(withKeysOf(leaders, present), present);
   }
 
   /** The earlier period, with enough top keys that most keys of the present one are among them. */
-  private CompletableFuture<PeriodResult> leaders(TimedScan earlier) {
+  PeriodResult leaders(TimedScan earlier) {
     int k = !earlier.scan().getRankKeys() ? 0 : plan.isOneRanking() ? Limits.RANKED_KEYS : plan.k();
     ScanRequest.Builder request =
         ScanRequest.newBuilder().setPlan(earlier.scan()).setRows(RowSelection.newBuilder().setK(k));
-    return scans
-        .scan(earlier, request)
-        .thenApply(found ->
-            scans.result(
-                earlier,
-                found,
-                KeyRows.top(plan, found.response(), k, PageCursor.getDefaultInstance())));
+    ClusterScans.Result found = await(scans.scan(earlier, request));
+    return scans.result(
+        earlier, found, KeyRows.top(plan, found.response(), k, PageCursor.getDefaultInstance()));
   }
 
   /** Adds the earlier ranks of present keys that were not among the leaders. */
-  private CompletableFuture<PeriodResult> withKeysOf(PeriodResult leaders, PeriodResult present) {
+  private PeriodResult withKeysOf(PeriodResult leaders, PeriodResult present) {
     Map<GroupId, Set<ByteString>> missing = new HashMap<>();
     for (ScanGroup group : leaders.scan().getGroupsList()) {
       if (group.getRowsCount() < group.getKeys()) {
@@ -80,28 +75,22 @@ record EarlierRanks(QueryPlan plan, QueryScans scans) {
             .sorted(ByteString.unsignedLexicographicalComparator())
             .toList();
     if (keys.isEmpty()) {
-      return CompletableFuture.completedFuture(leaders);
+      return leaders;
     }
     TimedScan time = leaders.time();
-    return scans
-        .lookUp(time, keys)
-        .thenCompose(lookup -> {
-          List<Probe> probes =
-              KeyRows.probes(
-                  lookup, (group, key) -> missing.getOrDefault(group, Set.of()).contains(key));
-          return probes.isEmpty()
-              ? CompletableFuture.completedFuture(leaders)
-              : scans
-                  .positions(time, probes, 0)
-                  .thenApply(found -> {
-                    Map<GroupId, List<QueryRow>> rows =
-                        KeyRows.concat(
-                            leaders.keyRows(), KeyRows.located(plan, probes, found.response()));
-                    return found.response().getRangesCount() < leaders.scan().getRangesCount()
-                        ? scans.result(time, found, rows)
-                        : new PeriodResult(time, leaders.scan(), rows, leaders.rangesTotal());
-                  });
-        });
+    List<Probe> probes =
+        KeyRows.probes(
+            await(scans.lookUp(time, keys)),
+            (group, key) -> missing.getOrDefault(group, Set.of()).contains(key));
+    if (probes.isEmpty()) {
+      return leaders;
+    }
+    ClusterScans.Result found = await(scans.positions(time, probes, 0));
+    Map<GroupId, List<QueryRow>> rows =
+        KeyRows.concat(leaders.keyRows(), KeyRows.located(plan, probes, found.response()));
+    return found.response().getRangesCount() < leaders.scan().getRangesCount()
+        ? scans.result(time, found, rows)
+        : new PeriodResult(time, leaders.scan(), rows, leaders.rangesTotal());
   }
 
   /**
@@ -109,20 +98,21 @@ record EarlierRanks(QueryPlan plan, QueryScans scans) {
    * or the value that they are ranked by was 0 or undefined. They would otherwise show 0, like the
    * keys that had no count.
    */
-  private CompletableFuture<PeriodResult> withUnrankedKeysOf(
-      PeriodResult earlier, PeriodResult present) {
+  private PeriodResult withUnrankedKeysOf(PeriodResult earlier, PeriodResult present) {
     TimedScan time = earlier.time();
     List<ByteString> keys = unrankedKeys(earlier, present);
-    CompletableFuture<Map<GroupId, List<QueryRow>>> rows =
-        CompletableFuture.completedFuture(earlier.keyRows());
-    for (ScanPlan ranking : keys.isEmpty() ? List.<ScanPlan>of() : otherRankings(time.scan())) {
-      rows =
-          rows.thenCombine(
-              scans.lookUp(time.withScan(ranking, time.endMillis()), keys),
-              (known, lookup) -> KeyRows.concat(known, KeyRows.unranked(plan, lookup)));
+    if (keys.isEmpty()) {
+      return earlier;
     }
-    return rows.thenApply(
-        all -> new PeriodResult(time, earlier.scan(), all, earlier.rangesTotal()));
+    Map<GroupId, List<QueryRow>> rows = earlier.keyRows();
+    for (ScanResponse lookup :
+        Blocking.awaitAll(
+            otherRankings(time.scan()).stream()
+                .map(ranking -> scans.lookUp(time.withScan(ranking, time.endMillis()), keys))
+                .toList())) {
+      rows = KeyRows.concat(rows, KeyRows.unranked(plan, lookup));
+    }
+    return new PeriodResult(time, earlier.scan(), rows, earlier.rangesTotal());
   }
 
   /** The present keys that lack an earlier row in any group. The groups of both times match. */

@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.query;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
@@ -8,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.tallyring.proto.internal.v1.AttributedKey;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
@@ -22,13 +25,14 @@ import org.tallyring.query.result.Badges;
 
 /**
  * Adds what attributes say about the keys of a response: their values, and the ranks within those.
+ * Blocks.
  */
 record KeyDetails(QueryPlan plan, QueryScans scans) {
   /** Adds the attributes in {@code show}, as they are now. */
-  CompletableFuture<QueryResponse> withShown(QueryResponse response) {
+  QueryResponse withShown(QueryResponse response) {
     QueryRequest request = plan.request();
     if (request.getShowCount() == 0) {
-      return CompletableFuture.completedFuture(response);
+      return response;
     }
     // The root of a query for one key stands for that key.
     ByteString rootKey =
@@ -38,16 +42,9 @@ record KeyDetails(QueryPlan plan, QueryScans scans) {
     Set<ByteString> keys = new LinkedHashSet<>(List.of(rootKey));
     collectKeys(response.getTotal(), keys);
     keys.remove(ByteString.EMPTY);
-    return scans
-        .attributes(keys, request.getShowList())
-        .thenApply(found ->
-            response.toBuilder()
-                .setTotal(
-                    withShown(
-                        response.getTotal(),
-                        rootKey,
-                        Maps.uniqueIndex(found, AttributedKey::getKey)))
-                .build());
+    Map<ByteString, AttributedKey> found =
+        Maps.uniqueIndex(scans.attributes(keys, request.getShowList()), AttributedKey::getKey);
+    return response.toBuilder().setTotal(withShown(response.getTotal(), rootKey, found)).build();
   }
 
   private static void collectKeys(QueryRow row, Set<ByteString> keys) {
@@ -73,39 +70,25 @@ record KeyDetails(QueryPlan plan, QueryScans scans) {
    *
    * @param values the rows of the keys
    */
-  CompletableFuture<QueryResponse> withBadges(
-      CompletableFuture<QueryResponse> ranks,
-      TimedScan time,
-      CompletableFuture<ScanResponse> values) {
-    String attribute = plan.request().getWithin();
-    if (attribute.isEmpty()) {
-      return ranks;
+  QueryResponse withBadges(
+      Supplier<QueryResponse> ranks, TimedScan time, CompletableFuture<ScanResponse> values) {
+    List<AttributedKey> keys =
+        scans.attributes(
+            new LinkedHashSet<>(RequestChecks.rankedKeys(plan.request())),
+            List.of(plan.request().getWithin()));
+    Badges badges = new Badges(plan, await(values), keys);
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder().setPlan(time.scan()).setRows(badges.probes());
+    ScanResponse positions = scans.checked(await(scans.scan(time, request))).response();
+    ListMultimap<ByteString, RankWithin> byKey = badges.ranks(positions);
+    QueryResponse.Builder result = ranks.get().toBuilder();
+    result
+        .getTotalBuilder()
+        .getRowsBuilderList()
+        .forEach(row -> row.addAllWithin(byKey.get(row.getKey())));
+    if (positions.getRangesCount() < result.getLabel().getRangesIncluded()) {
+      result.getLabelBuilder().setRangesIncluded(positions.getRangesCount());
     }
-    return scans
-        .attributes(
-            new LinkedHashSet<>(RequestChecks.rankedKeys(plan.request())), List.of(attribute))
-        .thenCombine(values, (keys, lookup) -> new Badges(plan, lookup, keys))
-        .thenCompose(badges ->
-            scans
-                .scan(time, ScanRequest.newBuilder().setPlan(time.scan()).setRows(badges.probes()))
-                .thenApply(scans::checked)
-                .thenCombine(
-                    ranks,
-                    (positions, response) -> {
-                      ListMultimap<ByteString, RankWithin> byKey =
-                          badges.ranks(positions.response());
-                      QueryResponse.Builder result = response.toBuilder();
-                      result
-                          .getTotalBuilder()
-                          .getRowsBuilderList()
-                          .forEach(row -> row.addAllWithin(byKey.get(row.getKey())));
-                      if (positions.response().getRangesCount()
-                          < response.getLabel().getRangesIncluded()) {
-                        result
-                            .getLabelBuilder()
-                            .setRangesIncluded(positions.response().getRangesCount());
-                      }
-                      return result.build();
-                    }));
+    return result.build();
   }
 }

@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.query;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.PageCursor;
@@ -20,16 +19,20 @@ import org.tallyring.query.plan.QueryPlan;
  *
  * @param read selects rows from the merged ranking, which has more rows than the offset
  */
-record OffsetSearch(
-    QueryPlan plan, int ranges, Function<RowSelection, CompletableFuture<ScanGroup>> read) {
+record OffsetSearch(QueryPlan plan, int ranges, Function<RowSelection, ScanGroup> read) {
 
   /** Moves a cursor to the offset. */
-  CompletableFuture<PageCursor> from(PageCursor cursor) {
-    long remaining = plan.request().getOffset() - cursor.getRows();
-    if (remaining == 0) {
-      return position(cursor.getLast(), plan.hasEqualTies())
-          .thenApply(before -> cursor.toBuilder().setLastRank(before + 1).build());
+  PageCursor from(PageCursor start) {
+    PageCursor cursor = start;
+    while (cursor.getRows() != plan.request().getOffset()) {
+      cursor = advance(cursor, plan.request().getOffset() - cursor.getRows());
     }
+    return cursor.toBuilder()
+        .setLastRank(position(cursor.getLast(), plan.hasEqualTies()) + 1)
+        .build();
+  }
+
+  private PageCursor advance(PageCursor cursor, long remaining) {
     RowSelection.Builder rows = RowSelection.newBuilder();
     if (cursor.hasLast()) {
       rows.setAfter(cursor.getLast());
@@ -39,21 +42,18 @@ record OffsetSearch(
     } else {
       rows.setK(1).setSkip((int) (remaining / ranges) - 1);
     }
-    return read.apply(rows.build())
-        .thenApply(
-            group -> group.getRows(group.getRowsCount() - 1).toBuilder().clearCounts().build())
-        .thenCompose(last ->
-            position(last, false)
-                .thenCompose(
-                    before -> from(cursor.toBuilder().setLast(last).setRows(before + 1).build())));
+    KeyRow last =
+        read.apply(rows.build()).getRowsList().getLast().toBuilder().clearCounts().build();
+    return cursor.toBuilder().setLast(last).setRows(position(last, false) + 1).build();
   }
 
-  private CompletableFuture<Long> position(KeyRow row, boolean equalTies) {
+  private long position(KeyRow row, boolean equalTies) {
     return read.apply(
             RowSelection.newBuilder()
                 .addProbes(Probe.newBuilder().setRow(row))
                 .setEqualTies(equalTies)
                 .build())
-        .thenApply(group -> group.getPositions(0).getBefore());
+        .getPositions(0)
+        .getBefore();
   }
 }

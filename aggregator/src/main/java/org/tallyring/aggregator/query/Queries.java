@@ -342,20 +342,18 @@ public final class Queries {
               .setPinId(random.nextLong() | 1)
               .build();
     }
-    QueryRun run = new QueryRun(plan, scans, now, cursor, abandoned);
-    return run.timeline(kept)
-        .thenCompose(timeline ->
-            run.time(timeline)
-                .thenCompose(time -> {
-                  sample.of(time.state());
-                  return openWindows
-                      .result(
-                          plan,
-                          time,
-                          ranking -> onCollected.accept(() -> maxAgeNanos(plan, now, ranking)))
-                      .map(CompletableFuture::completedFuture)
-                      .orElseGet(() -> run.response(timeline, time));
-                }))
+    QueryRun run = new QueryRun(new QueryScans(plan, scans, now, abandoned), cursor);
+    return run.time(kept)
+        .thenCompose(time -> {
+          sample.of(time.scan().state());
+          return openWindows
+              .result(
+                  plan,
+                  time.scan(),
+                  ranking -> onCollected.accept(() -> maxAgeNanos(plan, now, ranking)))
+              .map(CompletableFuture::completedFuture)
+              .orElseGet(() -> run.response(time));
+        })
         .exceptionallyCompose(failure -> {
           if (!(Errors.unwrap(failure) instanceof ExpiredBucketsException expired)) {
             return CompletableFuture.failedFuture(failure);

@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.query;
 
+import static org.tallyring.access.Blocking.await;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -8,12 +10,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import org.tallyring.aggregator.query.RankingPages.Page;
+import java.util.function.Supplier;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.plan.Extent;
 import org.tallyring.query.plan.QueryPlan;
@@ -23,31 +26,33 @@ import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.plan.Timeline;
 import org.tallyring.query.plan.TrendBaseline;
 import org.tallyring.query.plan.TrendPlanner;
-import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.ResultTree;
 import org.tallyring.query.result.UsualSeries;
 import org.tallyring.topology.window.KeptBuckets;
 
-/** Runs one query, for one choice of buckets: resolves its time, and assembles its result. */
+/**
+ * Runs one query, for one choice of buckets: resolves its time, and assembles its result.
+ *
+ * <p>A ranking or a total of one scan, and a plain rank, are hot: a virtual thread would halve
+ * their throughput. Every other query continues on one, and blocks for its scans.
+ */
 final class QueryRun {
 
   /** Computes the expected counts of series, on at most one thread per core. */
   private static final Executor USUAL_SERIES = usualSeriesThreads();
+
+  /** The time of a query, and what it was resolved from. */
+  record Time(Timeline timeline, TimedScan scan) {}
 
   private final QueryPlan plan;
   private final QueryScans scans;
   private final long nowMillis;
   private final PageCursor cursor;
 
-  QueryRun(
-      QueryPlan plan,
-      CachedScans scans,
-      long nowMillis,
-      PageCursor cursor,
-      CompletableFuture<?> abandoned) {
-    this.plan = plan;
-    this.scans = new QueryScans(plan, scans, nowMillis, abandoned);
-    this.nowMillis = nowMillis;
+  QueryRun(QueryScans scans, PageCursor cursor) {
+    this.plan = scans.plan();
+    this.scans = scans;
+    this.nowMillis = scans.nowMillis();
     this.cursor = cursor;
   }
 
@@ -61,115 +66,87 @@ final class QueryRun {
     return pool;
   }
 
+  CompletableFuture<Time> time(KeptBuckets kept) {
+    Supplier<Time> resolve =
+        () -> {
+          Timeline timeline = findTimeline(kept);
+          return new Time(timeline, resolveTime(timeline));
+        };
+    return TimePlanner.needsExtent(plan) || plan.request().hasTrend()
+        ? scans.blocking(resolve)
+        : CompletableFuture.completedFuture(resolve.get());
+  }
+
   /** Finds what the query's time depends on, which may take a scan. */
-  CompletableFuture<Timeline> timeline(KeptBuckets kept) {
+  private Timeline findTimeline(KeptBuckets kept) {
     if (!TimePlanner.needsExtent(plan)) {
-      return CompletableFuture.completedFuture(
-          Timeline.of(plan, nowMillis, kept, Optional.empty()));
+      return Timeline.of(plan, nowMillis, kept, Optional.empty());
     }
-    return scans
-        .extent(List.of())
-        .thenApply(found ->
-            Timeline.of(
-                plan,
-                nowMillis,
-                kept,
-                Optional.of(Extent.of(scans.checked(found).response(), plan.width(), nowMillis))));
+    ScanResponse found = scans.checked(await(scans.extent(List.of()))).response();
+    return Timeline.of(
+        plan, nowMillis, kept, Optional.of(Extent.of(found, plan.width(), nowMillis)));
   }
 
   /** Resolves the query's time. A trend first learns what is usual, from scans that stay cached. */
-  CompletableFuture<TimedScan> time(Timeline timeline) {
+  private TimedScan resolveTime(Timeline timeline) {
     if (!plan.request().hasTrend()) {
-      return CompletableFuture.completedFuture(TimePlanner.plan(plan, timeline));
+      return TimePlanner.plan(plan, timeline);
     }
     TrendPlanner trend = new TrendPlanner(plan, timeline);
     RowSelection none = RowSelection.getDefaultInstance();
-    return read(trend.totalsScan(), none)
-        .thenApply(trend::baseline)
-        .thenCompose(baseline ->
-            read(Optional.of(baseline.sampleScan()), TrendBaseline.sampledRows())
-                .thenCombine(read(baseline.shareScan(), none), baseline::plan));
+    TrendBaseline baseline = trend.baseline(read(trend.totalsScan(), none));
+    var shares = Blocking.fork(() -> read(baseline.shareScan(), none));
+    ScanResponse sample = read(Optional.of(baseline.sampleScan()), TrendBaseline.sampledRows());
+    return baseline.plan(sample, await(shares));
   }
 
-  private CompletableFuture<ScanResponse> read(Optional<TimedScan> time, RowSelection rows) {
-    return time.map(each ->
-            scans
-                .scan(each, ScanRequest.newBuilder().setPlan(each.scan()).setRows(rows))
-                .thenApply(found -> scans.checked(found).response()))
-        .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()));
-  }
-
-  CompletableFuture<QueryResponse> response(Timeline timeline, TimedScan time) {
-    return counts(timeline, time).thenCompose(new KeyDetails(plan, scans)::withShown);
-  }
-
-  private CompletableFuture<QueryResponse> counts(Timeline timeline, TimedScan time) {
-    if (plan.request().hasTrend()) {
-      return new QueryRun(
-              plan.scoredBy(time.scan().getScoring()),
-              scans.cache(),
-              nowMillis,
-              cursor,
-              scans.abandoned())
-          .tree(time);
+  private ScanResponse read(Optional<TimedScan> time, RowSelection rows) {
+    if (time.isEmpty()) {
+      return ScanResponse.getDefaultInstance();
     }
+    ScanRequest.Builder request = ScanRequest.newBuilder().setPlan(time.get().scan()).setRows(rows);
+    return scans.checked(await(scans.scan(time.get(), request))).response();
+  }
+
+  CompletableFuture<QueryResponse> response(Time time) {
+    QueryRequest request = plan.request();
+    QueryRows rows = new QueryRows(plan, scans, cursor);
+    if (request.getShowCount() == 0
+        && !request.hasTrend()
+        && !RequestChecks.hasExpected(request)
+        && rows.areHot(time.scan())) {
+      return rows.present(time.scan())
+          .thenApply(result -> ResultTree.build(plan, result, null, cursor));
+    }
+    return scans.blocking(
+        () -> new KeyDetails(plan, scans).withShown(counts(time.timeline(), time.scan())));
+  }
+
+  private QueryResponse counts(Timeline timeline, TimedScan time) {
+    if (plan.request().hasTrend()) {
+      QueryPlan scored = plan.scoredBy(time.scan().getScoring());
+      QueryScans ofScore = new QueryScans(scored, scans.cache(), nowMillis, scans.abandoned());
+      return new QueryRows(scored, ofScore, cursor).tree(time);
+    }
+    QueryRows rows = new QueryRows(plan, scans, cursor);
     if (!RequestChecks.hasExpected(plan.request())) {
-      return tree(time);
+      return rows.tree(time);
     }
     UsualSeries usual = new UsualSeries(plan, timeline, time);
     Optional<TimedScan> earlier = usual.historyScan();
-    // A year of hours would block the thread that delivers the scans.
-    return tree(time)
-        .thenCombineAsync(
-            read(earlier, RowSelection.getDefaultInstance()),
-            (series, history) -> {
-              int ranges = series.getLabel().getRangesTotal();
-              if (series.getLabel().getRangesIncluded() == ranges
-                  && (earlier.isEmpty() || history.getRangesCount() == ranges)) {
-                return usual.addTo(series, history);
-              }
-              if (plan.request().hasAnomalies()) {
-                throw QueryScans.incomplete(
-                    "some ranges are unavailable, which would look like a drop; retry");
-              }
-              return UsualSeries.incomplete(series);
-            },
-            USUAL_SERIES);
-  }
-
-  private CompletableFuture<QueryResponse> tree(TimedScan time) {
-    if (plan.request().getTopOverall() && plan.scan().getRankKeys() && !plan.isOneRanking()) {
-      return new OverallTop(plan, scans).response(time);
+    var reading = Blocking.fork(() -> read(earlier, RowSelection.getDefaultInstance()));
+    QueryResponse series = rows.tree(time);
+    ScanResponse history = await(reading);
+    int ranges = series.getLabel().getRangesTotal();
+    if (series.getLabel().getRangesIncluded() == ranges
+        && (earlier.isEmpty() || history.getRangesCount() == ranges)) {
+      // A year of hours would occupy a carrier thread for too long.
+      return await(CompletableFuture.supplyAsync(() -> usual.addTo(series, history), USUAL_SERIES));
     }
-    if (!RequestChecks.hasRanks(plan.request())) {
-      CompletableFuture<Page> top = new RankingPages(plan, scans, cursor).top(time);
-      return tree(
-          top,
-          time,
-          earlier -> new EarlierRanks(plan, scans).of(earlier, top.thenApply(Page::result)));
+    if (plan.request().hasAnomalies()) {
+      throw QueryScans.incomplete(
+          "some ranges are unavailable, which would look like a drop; retry");
     }
-    RankLookup ranks = new RankLookup(plan, scans);
-    CompletableFuture<ScanResponse> values = ranks.values(time);
-    CompletableFuture<QueryResponse> response =
-        tree(
-            ranks
-                .in(time, values, plan.request().getNeighbors())
-                .thenApply(result -> new Page(result, cursor)),
-            time,
-            earlier -> ranks.in(earlier, ranks.values(earlier), 0));
-    return new KeyDetails(plan, scans).withBadges(response, time, values);
-  }
-
-  private CompletableFuture<QueryResponse> tree(
-      CompletableFuture<Page> present,
-      TimedScan time,
-      Function<TimedScan, CompletableFuture<PeriodResult>> before) {
-    TimedScan earlier = time.earlier();
-    if (earlier == null) {
-      return present.thenApply(page -> ResultTree.build(plan, page.result(), null, page.cursor()));
-    }
-    return present.thenCombine(
-        before.apply(earlier),
-        (page, compared) -> ResultTree.build(plan, page.result(), compared, page.cursor()));
+    return UsualSeries.incomplete(series);
   }
 }

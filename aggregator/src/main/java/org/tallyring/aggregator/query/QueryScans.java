@@ -1,7 +1,10 @@
 package org.tallyring.aggregator.query;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +12,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.tallyring.access.Blocking;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AttributedKey;
@@ -35,6 +40,13 @@ record QueryScans(
     QueryPlan plan, CachedScans cache, long nowMillis, CompletableFuture<?> abandoned) {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+  /** Continues the query on a virtual thread, until it is abandoned. */
+  <T> CompletableFuture<T> blocking(Supplier<T> rounds) {
+    CompletableFuture<T> result = Blocking.start(Context.ROOT.withCancellation(), rounds);
+    var _ = abandoned.thenRun(() -> result.cancel(false));
+    return result;
+  }
 
   /** Finds the first and the last bucket in some ranges, or in all if there are none. */
   CompletableFuture<ClusterScans.Result> extent(Collection<Integer> ranges) {
@@ -94,20 +106,19 @@ record QueryScans(
             .setPlan(time.scan().toBuilder().clearKeys().addAllKeys(keys))
             .setRowOnly(RequestChecks.hasRanks(plan.request()))
             .setRows(RowSelection.newBuilder().setK(keys.size()));
-    return scan(time, request)
-        .thenApply(found -> {
-          if (!found.isComplete()) {
-            throw DirectLookups.noOwner();
-          }
-          return found.response();
-        });
+    return scan(time, request).thenApply(QueryScans::complete);
   }
 
-  /** Reads the present attributes of those keys that exist. */
-  CompletableFuture<List<AttributedKey>> attributes(
-      Collection<ByteString> keys, List<String> names) {
-    CompletableFuture<List<AttributedKey>> all =
-        CompletableFuture.completedFuture(new ArrayList<>());
+  private static ScanResponse complete(ClusterScans.Result found) {
+    if (!found.isComplete()) {
+      throw DirectLookups.noOwner();
+    }
+    return found.response();
+  }
+
+  /** Reads the present attributes of those keys that exist. Blocks. */
+  List<AttributedKey> attributes(Collection<ByteString> keys, List<String> names) {
+    List<AttributedKey> all = new ArrayList<>();
     ScanLimits limits = new ScanLimits();
     // One part at a time bounds the messages, and the work on each range's writer.
     for (List<ByteString> part : Iterables.partition(keys, Limits.RANKED_KEYS)) {
@@ -116,23 +127,11 @@ record QueryScans(
               .setKind(ScanPlan.Kind.KIND_ATTRIBUTES)
               .addAllKeys(part)
               .addAllShown(names);
-      all =
-          all.thenCompose(found ->
-              cache
-                  .run(
-                      plan,
-                      ScanRequest.newBuilder().setPlan(lookup),
-                      Long.MAX_VALUE,
-                      nowMillis,
-                      abandoned)
-                  .thenApply(result -> {
-                    if (!result.isComplete()) {
-                      throw DirectLookups.noOwner();
-                    }
-                    result.response().getAttributedKeysList().forEach(limits::add);
-                    found.addAll(result.response().getAttributedKeysList());
-                    return found;
-                  }));
+      ScanRequest.Builder request = ScanRequest.newBuilder().setPlan(lookup);
+      ScanResponse found =
+          complete(await(cache.run(plan, request, Long.MAX_VALUE, nowMillis, abandoned)));
+      found.getAttributedKeysList().forEach(limits::add);
+      all.addAll(found.getAttributedKeysList());
     }
     return all;
   }

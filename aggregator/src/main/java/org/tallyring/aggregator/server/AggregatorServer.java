@@ -36,8 +36,8 @@ import org.tallyring.proto.credential.Credentials;
  * server. The server listens before the cluster is known, and returns UNAVAILABLE (503 from
  * /healthz) until then.
  *
- * Threading: nothing blocks, so everything runs on the event loops of the port and of gRPC, and on
- * one timer loop.
+ * Threading: hot calls run on the event loops of the port and of gRPC, and on one timer loop. Cold
+ * calls block on virtual threads.
  */
 
 /**

@@ -3,9 +3,11 @@ package org.tallyring.aggregator.server;
 import io.grpc.Grpc;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.tallyring.access.Blocking;
 import org.tallyring.access.CarriedReads;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.overload.AdmissionControl;
@@ -15,7 +17,6 @@ import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
-import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.OpenRankings;
@@ -111,9 +112,7 @@ final class AggregatorServices implements AutoCloseable {
             new QueryMetrics(config.metrics()),
             requestLoops);
     watches = new QueryWatches(queries, loop);
-    admin =
-        new ForwardedAdminService(
-            cluster, calls, new DefinitionChanges(calls, namespaces), watches);
+    admin = new ForwardedAdminService(cluster, calls, namespaces, watches);
   }
 
   MethodTable methods() {
@@ -172,8 +171,13 @@ final class AggregatorServices implements AutoCloseable {
   void addInProcessShard(String address, LocalShard shard) {
     calls.addInProcessShard(
         address,
-        new InProcessShard(shard.directMethods(), shard::hasSession, loop, requestLoops::current));
+        new InProcessShard(shard.directMethods(), shard::hasSession, loop, this::continuations));
     cluster.watchInProcess(address, shard);
+  }
+
+  /** A cold call has no event loop, and its merges must not delay the collector's. */
+  private Executor continuations() {
+    return Thread.currentThread().isVirtual() ? Blocking.THREADS : requestLoops.current();
   }
 
   void rejectWritesWhile(BooleanSupplier isolated) {

@@ -3,7 +3,6 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
@@ -15,6 +14,7 @@ import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeOwnership;
@@ -28,23 +28,22 @@ import org.tallyring.query.text.MessageDocument;
 record ClusterResource(Cluster cluster, ForwardedAdminService admin) {
 
   void addTo(Routes routes) {
-    routes.add("GET /v1/status", AdminServiceGrpc.getGetStatusMethod(), this::status);
+    routes.add(
+        "GET /v1/status", AdminServiceGrpc.getGetStatusMethod(), Routes.blocking(this::status));
     routes.add(
         "GET /v1/cluster",
         TopologyServiceGrpc.getGetTopologyMethod(),
         Routes.immediate(this::cluster));
-    routes.add("GET /v1/ranges", AdminServiceGrpc.getListRangesMethod(), this::ranges);
+    routes.add(
+        "GET /v1/ranges", AdminServiceGrpc.getListRangesMethod(), Routes.blocking(this::ranges));
   }
 
   /** The diagnosis of the cluster. Its verdict does not change the HTTP status. */
-  private CompletableFuture<RestResponse> status(RestRequest http) {
+  private RestResponse status(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
-            AdminServiceGrpc.getGetStatusMethod(),
-            GetStatusRequest.getDefaultInstance())
-        .thenApply(status -> parameters.reply().with(Json.of(MessageDocument.of(status))));
+    GetStatusResponse status =
+        admin.call(AdminServiceGrpc.getGetStatusMethod(), GetStatusRequest.getDefaultInstance());
+    return parameters.reply().with(Json.of(MessageDocument.of(status)));
   }
 
   /** The shards, and the ranges with their owners. */
@@ -91,14 +90,11 @@ record ClusterResource(Cluster cluster, ForwardedAdminService admin) {
   }
 
   /** The statistics of the ranges whose owners respond, with the column names of the CLI. */
-  private CompletableFuture<RestResponse> ranges(RestRequest http) {
+  private RestResponse ranges(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
-            AdminServiceGrpc.getListRangesMethod(),
-            ListRangesRequest.getDefaultInstance())
-        .thenApply(response -> parameters.reply().with(document(response)));
+    ListRangesResponse response =
+        admin.call(AdminServiceGrpc.getListRangesMethod(), ListRangesRequest.getDefaultInstance());
+    return parameters.reply().with(document(response));
   }
 
   private ObjectNode document(ListRangesResponse response) {

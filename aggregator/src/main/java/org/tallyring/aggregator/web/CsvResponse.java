@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.web;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.base.CharMatcher;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -41,50 +43,63 @@ final class CsvResponse {
    * Streams all pages of a ranking, as fast as the client reads them. A failure after the first
    * page aborts the response, so that the client cannot take it for complete.
    */
-  CompletableFuture<RestResponse> stream(Call call, Queries queries, CompleteRanking ranking) {
-    Supplier<CompletableFuture<QueryResponse>> nextPage =
+  RestResponse stream(Call call, Queries queries, CompleteRanking ranking) {
+    Supplier<QueryResponse> nextPage =
         () -> {
           call.setTimeout(PAGE_TIMEOUT);
-          return queries.run(ranking.next().orElseThrow(), ranking::accept);
+          CompletableFuture<QueryResponse> page =
+              queries.run(ranking.next().orElseThrow(), ranking::accept);
+          try {
+            return await(page);
+          } finally {
+            // Stops the shards if the client has left.
+            page.cancel(false);
+          }
         };
-    return nextPage
-        .get()
-        .exceptionallyCompose(failure ->
-            ranking.recover(failure) ? nextPage.get() : CompletableFuture.failedFuture(failure))
-        .thenApply(first ->
-            withHeaders(
-                RestResponse.streamed(CSV, body -> write(body, start(first), ranking, nextPage)),
-                first));
+    QueryResponse first = firstPage(ranking, nextPage);
+    return withHeaders(
+        RestResponse.streamed(
+            CSV,
+            body -> {
+              var _ = call.runBlocking(() -> write(body, first, ranking, nextPage));
+            }),
+        first);
   }
 
-  private void write(
+  private static QueryResponse firstPage(
+      CompleteRanking ranking, Supplier<QueryResponse> nextPage) {
+    try {
+      return nextPage.get();
+    } catch (RuntimeException failure) {
+      if (!ranking.recover(failure)) {
+        throw failure;
+      }
+      return nextPage.get();
+    }
+  }
+
+  /** Returns whether the body is complete. */
+  private boolean write(
       ResponseStream body,
-      byte[] rows,
+      QueryResponse first,
       CompleteRanking ranking,
-      Supplier<CompletableFuture<QueryResponse>> nextPage) {
-    if (ranking.next().isEmpty()) {
+      Supplier<QueryResponse> nextPage) {
+    try {
+      byte[] rows = start(first);
+      while (ranking.next().isPresent()) {
+        CompletableFuture<Boolean> written = new CompletableFuture<>();
+        body.write(rows, () -> written.complete(true));
+        await(written);
+        rows = ResultTable.of(request, nextPage.get()).csvRows().getBytes(StandardCharsets.UTF_8);
+      }
       body.write(rows, () -> {});
       body.close();
-      return;
+      return true;
+    } catch (RuntimeException | Error failure) {
+      Tasks.logIfUnexpected(failure);
+      body.abort();
+      return false;
     }
-    body.write(
-        rows,
-        () -> {
-          var _ =
-              nextPage
-                  .get()
-                  .thenAccept(page ->
-                      write(
-                          body,
-                          ResultTable.of(request, page).csvRows().getBytes(StandardCharsets.UTF_8),
-                          ranking,
-                          nextPage))
-                  .exceptionally(failure -> {
-                    Tasks.logIfUnexpected(failure);
-                    body.abort();
-                    return null;
-                  });
-        });
   }
 
   private byte[] start(QueryResponse result) {

@@ -3,7 +3,6 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -13,6 +12,7 @@ import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListIncidentsRequest;
+import org.tallyring.proto.v1.ListIncidentsResponse;
 import org.tallyring.proto.v1.OpenIncident;
 
 /** The route for the open incidents of a namespace's threshold rules. */
@@ -22,24 +22,21 @@ record IncidentsResource(ForwardedAdminService admin) {
     routes.add(
         "GET /v1/namespaces/{namespace}/incidents",
         AdminServiceGrpc.getListIncidentsMethod(),
-        this::list);
+        Routes.blocking(this::list));
   }
 
-  private CompletableFuture<RestResponse> list(RestRequest http) {
+  private RestResponse list(RestRequest http) {
     String namespace = http.param("namespace");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    ListIncidentsResponse response =
+        admin.call(
             AdminServiceGrpc.getListIncidentsMethod(),
-            ListIncidentsRequest.newBuilder().setNamespace(namespace).build())
-        .thenApply(response -> {
-          ObjectNode document = Json.object();
-          ArrayNode rows = document.putArray("incidents");
-          for (OpenIncident incident : response.getIncidentsList()) {
-            EventText.fields(incident).forEach(rows.addObject()::putPOJO);
-          }
-          return parameters.reply().with(document.put("omitted", response.getOmitted()));
-        });
+            ListIncidentsRequest.newBuilder().setNamespace(namespace).build());
+    ObjectNode document = Json.object();
+    ArrayNode rows = document.putArray("incidents");
+    for (OpenIncident incident : response.getIncidentsList()) {
+      EventText.fields(incident).forEach(rows.addObject()::putPOJO);
+    }
+    return parameters.reply().with(document.put("omitted", response.getOmitted()));
   }
 }

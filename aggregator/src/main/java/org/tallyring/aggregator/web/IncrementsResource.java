@@ -2,7 +2,6 @@ package org.tallyring.aggregator.web;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Caller;
 import org.tallyring.access.ResponseFilter;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
@@ -14,6 +13,7 @@ import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListIncrementsRequest;
+import org.tallyring.proto.v1.ListIncrementsResponse;
 import org.tallyring.query.text.IncrementsDocument;
 
 /** The route that lists the increments of a key. */
@@ -23,11 +23,11 @@ record IncrementsResource(ForwardedAdminService admin) {
     routes.add(
         "GET /v1/namespaces/{namespace}/events",
         AdminServiceGrpc.getListIncrementsMethod(),
-        this::list);
+        Routes.blocking(this::list));
   }
 
   /** A page of the counted increments of one key, latest first. */
-  private CompletableFuture<RestResponse> list(RestRequest http) {
+  private RestResponse list(RestRequest http) {
     String namespace = http.param("namespace");
     Parameters parameters =
         new Parameters(http, List.of("key", "metric", "page_size", "page_token"));
@@ -42,14 +42,12 @@ record IncrementsResource(ForwardedAdminService admin) {
       request.setPageSize(pageSize);
     }
     Caller caller = http.caller();
-    return admin
-        .call(http.call(), AdminServiceGrpc.getListIncrementsMethod(), request.build())
-        .thenApply(page ->
-            parameters
-                .reply()
-                .with(
-                    Json.of(
-                        IncrementsDocument.of(
-                            request.build(), ResponseFilter.visibleTo(caller, page)))));
+    ListIncrementsResponse page =
+        admin.call(AdminServiceGrpc.getListIncrementsMethod(), request.build());
+    return parameters
+        .reply()
+        .with(
+            Json.of(
+                IncrementsDocument.of(request.build(), ResponseFilter.visibleTo(caller, page))));
   }
 }

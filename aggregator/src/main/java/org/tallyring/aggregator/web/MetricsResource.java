@@ -3,7 +3,6 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -15,11 +14,13 @@ import org.tallyring.proto.namespace.MetricErrors;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
+import org.tallyring.proto.v1.CreateMetricResponse;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SwapMetricRequest;
+import org.tallyring.proto.v1.SwapMetricResponse;
 
 /** The routes for a namespace's metrics: their definitions and statistics. */
 record MetricsResource(ForwardedAdminService admin) {
@@ -28,53 +29,49 @@ record MetricsResource(ForwardedAdminService admin) {
     routes.add(
         "GET /v1/namespaces/{namespace}/metrics",
         AdminServiceGrpc.getGetMetricStatsMethod(),
-        this::list);
+        Routes.blocking(this::list));
     routes.add(
         "GET /v1/namespaces/{namespace}/metrics/{metric}",
         AdminServiceGrpc.getGetMetricStatsMethod(),
-        this::describe);
+        Routes.blocking(this::describe));
     routes.add(
         "POST /v1/namespaces/{namespace}/metrics",
         AdminServiceGrpc.getCreateMetricMethod(),
-        this::create);
+        Routes.blocking(this::create));
     routes.add(
         "PUT /v1/namespaces/{namespace}/metrics/{metric}",
         AdminServiceGrpc.getSwapMetricMethod(),
-        this::swap);
+        Routes.blocking(this::swap));
   }
 
-  private CompletableFuture<RestResponse> list(RestRequest http) {
+  private RestResponse list(RestRequest http) {
     String namespace = http.param("namespace");
     Parameters parameters = new Parameters(http, List.of());
-    return stats(http, namespace)
-        .thenApply(stats -> {
-          ObjectNode document = Json.object();
-          ArrayNode metrics = document.putArray("metrics");
-          stats.getMetricsList().forEach(metric -> write(metrics.addObject(), metric));
-          return parameters.reply().with(withRanges(document, stats));
-        });
+    GetMetricStatsResponse stats = stats(namespace);
+    ObjectNode document = Json.object();
+    ArrayNode metrics = document.putArray("metrics");
+    stats.getMetricsList().forEach(metric -> write(metrics.addObject(), metric));
+    return parameters.reply().with(withRanges(document, stats));
   }
 
-  private CompletableFuture<RestResponse> describe(RestRequest http) {
+  private RestResponse describe(RestRequest http) {
     String namespace = http.param("namespace");
     String metric = http.param("metric");
     Parameters parameters = new Parameters(http, List.of());
-    return stats(http, namespace)
-        .thenApply(stats -> {
-          for (MetricStats each : stats.getMetricsList()) {
-            if (each.getMetric().getName().equals(metric)) {
-              ObjectNode document = Json.object();
-              write(document, each);
-              return parameters.reply().with(withRanges(document, stats));
-            }
-          }
-          throw MetricErrors.notFound(
-              metric, stats.getMetricsList().stream().map(MetricStats::getMetric));
-        });
+    GetMetricStatsResponse stats = stats(namespace);
+    for (MetricStats each : stats.getMetricsList()) {
+      if (each.getMetric().getName().equals(metric)) {
+        ObjectNode document = Json.object();
+        write(document, each);
+        return parameters.reply().with(withRanges(document, stats));
+      }
+    }
+    throw MetricErrors.notFound(
+        metric, stats.getMetricsList().stream().map(MetricStats::getMetric));
   }
 
   /** Adds a metric. An existing one is not changed. */
-  private CompletableFuture<RestResponse> create(RestRequest http) {
+  private RestResponse create(RestRequest http) {
     String namespace = http.param("namespace");
     Parameters parameters = new Parameters(http, List.of());
     CreateMetricRequest request =
@@ -82,13 +79,12 @@ record MetricsResource(ForwardedAdminService admin) {
             .setNamespace(namespace)
             .setMetric(DefinitionDocument.metric(RequestBody.of(http, DefinitionDocument.METRIC)))
             .build();
-    return admin
-        .call(http.call(), AdminServiceGrpc.getCreateMetricMethod(), request)
-        .thenApply(response -> stored(parameters, response.getNamespace()));
+    CreateMetricResponse response = admin.call(AdminServiceGrpc.getCreateMetricMethod(), request);
+    return stored(parameters, response.getNamespace());
   }
 
   /** Swaps a metric's strategy online. */
-  private CompletableFuture<RestResponse> swap(RestRequest http) {
+  private RestResponse swap(RestRequest http) {
     String namespace = http.param("namespace");
     String metric = http.param("metric");
     Parameters parameters = new Parameters(http, List.of("discard_counts"));
@@ -99,18 +95,16 @@ record MetricsResource(ForwardedAdminService admin) {
             .setMetric(
                 MetricFields.parseSwap(metric, RequestBody.of(http, DefinitionDocument.STRATEGY)))
             .build();
-    return admin
-        .call(http.call(), AdminServiceGrpc.getSwapMetricMethod(), request)
-        .thenApply(response -> stored(parameters, response.getNamespace()));
+    SwapMetricResponse response = admin.call(AdminServiceGrpc.getSwapMetricMethod(), request);
+    return stored(parameters, response.getNamespace());
   }
 
   static RestResponse stored(Parameters parameters, NamespaceDefinition namespace) {
     return parameters.reply().with(DefinitionDocument.of(namespace));
   }
 
-  private CompletableFuture<GetMetricStatsResponse> stats(RestRequest http, String namespace) {
+  private GetMetricStatsResponse stats(String namespace) {
     return admin.call(
-        http.call(),
         AdminServiceGrpc.getGetMetricStatsMethod(),
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build());
   }

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
@@ -22,8 +21,10 @@ import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CancelDrainRequest;
+import org.tallyring.proto.v1.CancelDrainResponse;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.DrainShardRequest;
+import org.tallyring.proto.v1.DrainShardResponse;
 import org.tallyring.proto.v1.RangeMove;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RebalanceRequest;
@@ -41,16 +42,21 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
         TopologyServiceGrpc.getGetTopologyMethod(),
         Routes.immediate(this::shards));
     routes.add(
-        "POST /v1/shards/{shard}/drain", AdminServiceGrpc.getDrainShardMethod(), this::drain);
+        "POST /v1/shards/{shard}/drain",
+        AdminServiceGrpc.getDrainShardMethod(),
+        Routes.blocking(this::drain));
     routes.add(
         "DELETE /v1/shards/{shard}/drain",
         AdminServiceGrpc.getCancelDrainMethod(),
-        this::cancelDrain);
-    routes.add("POST /v1/rebalance", AdminServiceGrpc.getRebalanceMethod(), this::rebalance);
+        Routes.blocking(this::cancelDrain));
+    routes.add(
+        "POST /v1/rebalance",
+        AdminServiceGrpc.getRebalanceMethod(),
+        Routes.blocking(this::rebalance));
     routes.add(
         "GET /v1/decisions",
         Routes.needing(RequiredPermission.ofCluster(Role.READ)),
-        this::decisions);
+        Routes.blocking(this::decisions));
   }
 
   /** Lists the shards with their states, including those that are down but not removed. */
@@ -89,80 +95,71 @@ record PlacementResource(Cluster cluster, ForwardedAdminService admin) {
   }
 
   /** Starts draining a shard. {@code /v1/shards} shows the progress. */
-  private CompletableFuture<RestResponse> drain(RestRequest http) {
+  private RestResponse drain(RestRequest http) {
     String shard = http.param("shard");
     Parameters parameters = new Parameters(http, List.of());
     RequestBody.of(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    DrainShardResponse response =
+        admin.call(
             AdminServiceGrpc.getDrainShardMethod(),
-            DrainShardRequest.newBuilder().setShardId(shard).build())
-        .thenApply(response ->
-            parameters
-                .reply()
-                .with(Json.object().put("shard", shard).put("left", response.getRangesLeft())));
+            DrainShardRequest.newBuilder().setShardId(shard).build());
+    return parameters
+        .reply()
+        .with(Json.object().put("shard", shard).put("left", response.getRangesLeft()));
   }
 
   /** Cancels the drain of a shard, which then gets its share back. */
-  private CompletableFuture<RestResponse> cancelDrain(RestRequest http) {
+  private RestResponse cancelDrain(RestRequest http) {
     String shard = http.param("shard");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    CancelDrainResponse response =
+        admin.call(
             AdminServiceGrpc.getCancelDrainMethod(),
-            CancelDrainRequest.newBuilder().setShardId(shard).build())
-        .thenApply(response ->
-            parameters
-                .reply()
-                .with(Json.object().put("shard", shard).put("cancelled", response.getCancelled())));
+            CancelDrainRequest.newBuilder().setShardId(shard).build());
+    return parameters
+        .reply()
+        .with(Json.object().put("shard", shard).put("cancelled", response.getCancelled()));
   }
 
   /** Rebalances the ranges, or only returns the planned moves in a dry run. */
-  private CompletableFuture<RestResponse> rebalance(RestRequest http) {
+  private RestResponse rebalance(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of());
     boolean dryRun = RequestBody.of(http, List.of("dry_run")).flag("dry_run");
-    return plan(http, dryRun)
-        .thenApply(response -> {
-          ObjectNode document = Json.object();
-          ArrayNode moves = document.putArray("moves");
-          for (RangeMove move : response.getMovesList()) {
-            moves
-                .addObject()
-                .put("range", move.getRangeId())
-                .put("from", move.getFrom())
-                .put("to", move.getTo())
-                .put("reason", move.getReason().name().replace("MOVE_REASON_", ""));
-          }
-          document.put("ranges_moving", response.getRangesMoving());
-          document.put("loads_known", response.getLoadsKnown());
-          return parameters.reply().with(document);
-        });
+    RebalanceResponse response = plan(dryRun);
+    ObjectNode document = Json.object();
+    ArrayNode moves = document.putArray("moves");
+    for (RangeMove move : response.getMovesList()) {
+      moves
+          .addObject()
+          .put("range", move.getRangeId())
+          .put("from", move.getFrom())
+          .put("to", move.getTo())
+          .put("reason", move.getReason().name().replace("MOVE_REASON_", ""));
+    }
+    document.put("ranges_moving", response.getRangesMoving());
+    document.put("loads_known", response.getLoadsKnown());
+    return parameters.reply().with(document);
   }
 
   /** Lists the controllers' recent decisions, newest first. */
-  private CompletableFuture<RestResponse> decisions(RestRequest http) {
+  private RestResponse decisions(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of());
-    return plan(http, true)
-        .thenApply(response -> {
-          ObjectNode document = Json.object();
-          ArrayNode decisions = document.putArray("decisions");
-          for (Decision decision : response.getDecisionsList()) {
-            decisions
-                .addObject()
-                .put("time", EventText.time(ProtoTimes.millis(decision.getDecisionTime())))
-                .put("controller", decision.getDecidedBy())
-                .put("moves", decision.getMoves())
-                .put("reason", decision.getReason());
-          }
-          return parameters.reply().with(document);
-        });
+    RebalanceResponse response = plan(true);
+    ObjectNode document = Json.object();
+    ArrayNode decisions = document.putArray("decisions");
+    for (Decision decision : response.getDecisionsList()) {
+      decisions
+          .addObject()
+          .put("time", EventText.time(ProtoTimes.millis(decision.getDecisionTime())))
+          .put("controller", decision.getDecidedBy())
+          .put("moves", decision.getMoves())
+          .put("reason", decision.getReason());
+    }
+    return parameters.reply().with(document);
   }
 
-  private CompletableFuture<RebalanceResponse> plan(RestRequest http, boolean dryRun) {
+  private RebalanceResponse plan(boolean dryRun) {
     return admin.call(
-        http.call(),
         AdminServiceGrpc.getRebalanceMethod(),
         RebalanceRequest.newBuilder().setDryRun(dryRun).build());
   }

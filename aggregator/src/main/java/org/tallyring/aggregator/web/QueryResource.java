@@ -212,8 +212,8 @@ final class QueryResource {
         result -> rendered.response(request, result, parameters.reply());
     Call call = http.call();
     if (complete) {
-      return call.whileOpen(
-          table.stream(call, queries, new CompleteRanking(request, queryParameters)));
+      CompleteRanking ranking = new CompleteRanking(request, queryParameters);
+      return call.runBlocking(() -> table.stream(call, queries, ranking));
     }
     if (csv) {
       return call.whileOpen(queries.run(request, table::of));

@@ -1,10 +1,11 @@
 package org.tallyring.aggregator.web;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
@@ -21,9 +22,12 @@ import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
+import org.tallyring.proto.v1.DeleteThresholdResponse;
 import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
+import org.tallyring.proto.v1.SetThresholdResponse;
 import org.tallyring.proto.v1.ThresholdRule;
 
 /** The routes for a namespace's threshold rules. */
@@ -36,30 +40,29 @@ record ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces
     routes.add(
         "GET /v1/namespaces/{namespace}/thresholds",
         Routes.needing(RequiredPermission.of(Role.READ)),
-        this::list);
+        Routes.blocking(this::list));
     routes.add(
         "PUT /v1/namespaces/{namespace}/thresholds/{rule}",
         AdminServiceGrpc.getSetThresholdMethod(),
-        this::put);
+        Routes.blocking(this::put));
     routes.add(
         "DELETE /v1/namespaces/{namespace}/thresholds/{rule}",
         AdminServiceGrpc.getDeleteThresholdMethod(),
-        this::delete);
+        Routes.blocking(this::delete));
   }
 
-  private CompletableFuture<RestResponse> list(RestRequest http) {
+  private RestResponse list(RestRequest http) {
     String namespace = http.param("namespace");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    GetNamespaceResponse response =
+        admin.call(
             AdminServiceGrpc.getGetNamespaceMethod(),
-            GetNamespaceRequest.newBuilder().setName(namespace).build())
-        .thenApply(response -> rules(parameters, response.getNamespace()));
+            GetNamespaceRequest.newBuilder().setName(namespace).build());
+    return rules(parameters, response.getNamespace());
   }
 
   /** Adds a rule, or replaces the one with the same name. */
-  private CompletableFuture<RestResponse> put(RestRequest http) {
+  private RestResponse put(RestRequest http) {
     String namespace = http.param("namespace");
     String name = http.param("rule");
     Parameters parameters = new Parameters(http, List.of());
@@ -68,14 +71,10 @@ record ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces
     Optional.ofNullable(fields.text("window")).ifPresent(kind -> Parameters.window("window", kind));
     ThresholdRule.Builder rule = RuleFields.parse(fields).setName(name);
     Optional.ofNullable(fields.text("metric")).ifPresent(rule::setMetric);
-    return namespaces
-        .resolve(namespace, rule.getMetric())
-        .thenCompose(definition ->
-            admin.call(
-                http.call(),
-                AdminServiceGrpc.getSetThresholdMethod(),
-                request(definition, rule, fields)))
-        .thenApply(response -> rules(parameters, response.getNamespace()));
+    NamespaceDefinition definition = await(namespaces.resolve(namespace, rule.getMetric()));
+    SetThresholdResponse response =
+        admin.call(AdminServiceGrpc.getSetThresholdMethod(), request(definition, rule, fields));
+    return rules(parameters, response.getNamespace());
   }
 
   /** Completes a rule with what depends on the namespace: the default metric, and the scale. */
@@ -88,16 +87,15 @@ record ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces
     return SetThresholdRequest.newBuilder().setNamespace(namespace.getName()).setRule(rule).build();
   }
 
-  private CompletableFuture<RestResponse> delete(RestRequest http) {
+  private RestResponse delete(RestRequest http) {
     String namespace = http.param("namespace");
     String name = http.param("rule");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    DeleteThresholdResponse response =
+        admin.call(
             AdminServiceGrpc.getDeleteThresholdMethod(),
-            DeleteThresholdRequest.newBuilder().setNamespace(namespace).setName(name).build())
-        .thenApply(response -> rules(parameters, response.getNamespace()));
+            DeleteThresholdRequest.newBuilder().setNamespace(namespace).setName(name).build());
+    return rules(parameters, response.getNamespace());
   }
 
   private static RestResponse rules(Parameters parameters, NamespaceDefinition namespace) {

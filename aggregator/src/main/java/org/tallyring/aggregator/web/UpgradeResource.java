@@ -2,7 +2,6 @@ package org.tallyring.aggregator.web;
 
 import io.grpc.MethodDescriptor;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -17,28 +16,33 @@ import org.tallyring.proto.v1.UpgradeResponse;
 record UpgradeResource(ForwardedAdminService admin) {
 
   void addTo(Routes routes) {
-    routes.add("POST /v1/upgrade/hold", AdminServiceGrpc.getHoldUpgradeMethod(), this::hold);
     routes.add(
-        "POST /v1/upgrade/finalize", AdminServiceGrpc.getFinalizeUpgradeMethod(), this::finish);
+        "POST /v1/upgrade/hold",
+        AdminServiceGrpc.getHoldUpgradeMethod(),
+        Routes.blocking(this::hold));
+    routes.add(
+        "POST /v1/upgrade/finalize",
+        AdminServiceGrpc.getFinalizeUpgradeMethod(),
+        Routes.blocking(this::finish));
   }
 
-  private CompletableFuture<RestResponse> hold(RestRequest http) {
+  private RestResponse hold(RestRequest http) {
     return call(http, AdminServiceGrpc.getHoldUpgradeMethod());
   }
 
-  private CompletableFuture<RestResponse> finish(RestRequest http) {
+  private RestResponse finish(RestRequest http) {
     return call(http, AdminServiceGrpc.getFinalizeUpgradeMethod());
   }
 
-  private CompletableFuture<RestResponse> call(
+  private RestResponse call(
       RestRequest http, MethodDescriptor<UpgradeRequest, UpgradeResponse> method) {
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(http.call(), method, UpgradeRequest.getDefaultInstance())
-        .thenApply(response ->
+    UpgradeResponse response = admin.call(method, UpgradeRequest.getDefaultInstance());
+    return parameters
+        .reply()
+        .with(
             Json.object()
                 .put("storage_format", response.getStorageFormat())
-                .put("newest_format", response.getNewestFormat()))
-        .thenApply(document -> parameters.reply().with(document));
+                .put("newest_format", response.getNewestFormat()));
   }
 }

@@ -1,7 +1,6 @@
 package org.tallyring.aggregator.web;
 
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.UsageAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
@@ -12,17 +11,18 @@ import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetUsageRequest;
+import org.tallyring.proto.v1.GetUsageResponse;
 import org.tallyring.query.text.MessageDocument;
 
 /** The route of the usage report. Its fields are those of the RPC; unset ones are omitted. */
 record UsageResource(ForwardedAdminService admin) {
 
   void addTo(Routes routes) {
-    routes.add("GET /v1/usage", AdminServiceGrpc.getGetUsageMethod(), this::usage);
+    routes.add("GET /v1/usage", AdminServiceGrpc.getGetUsageMethod(), Routes.blocking(this::usage));
   }
 
   /** Heap and disk by namespace, metric and kind. */
-  private CompletableFuture<RestResponse> usage(RestRequest http) {
+  private RestResponse usage(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of("namespace", "limit"));
     GetUsageRequest.Builder request =
         GetUsageRequest.newBuilder().addAllNamespaces(parameters.names("namespace"));
@@ -31,12 +31,10 @@ record UsageResource(ForwardedAdminService admin) {
       request.setLimit(limit);
     }
 
-    return admin
-        .call(
-            http.call(),
+    GetUsageResponse usage =
+        admin.call(
             AdminServiceGrpc.getGetUsageMethod(),
-            UsageAccess.permitted(http.caller(), request.build()))
-        .thenApply(usage ->
-            parameters.reply().with(Json.of(MessageDocument.of(usage)).without("range_ids")));
+            UsageAccess.permitted(http.caller(), request.build()));
+    return parameters.reply().with(Json.of(MessageDocument.of(usage)).without("range_ids"));
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
@@ -19,8 +18,11 @@ import org.tallyring.proto.namespace.DefinitionField;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteWebhookRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
+import org.tallyring.proto.v1.ListWebhooksResponse;
 import org.tallyring.proto.v1.SetWebhookRequest;
+import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.TestWebhookRequest;
+import org.tallyring.proto.v1.TestWebhookResponse;
 import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 
@@ -35,40 +37,37 @@ record WebhooksResource(ForwardedAdminService admin) {
     routes.add(
         "GET /v1/namespaces/{namespace}/webhooks",
         AdminServiceGrpc.getListWebhooksMethod(),
-        this::list);
+        Routes.blocking(this::list));
     routes.add(
         "PUT /v1/namespaces/{namespace}/webhooks/{webhook}",
         AdminServiceGrpc.getSetWebhookMethod(),
-        this::put);
+        Routes.blocking(this::put));
     routes.add(
         "POST /v1/namespaces/{namespace}/webhooks/{webhook}/test",
         AdminServiceGrpc.getTestWebhookMethod(),
-        this::test);
+        Routes.blocking(this::test));
     routes.add(
         "DELETE /v1/namespaces/{namespace}/webhooks/{webhook}",
         AdminServiceGrpc.getDeleteWebhookMethod(),
-        this::delete);
+        Routes.blocking(this::delete));
   }
 
   /** Lists a namespace's webhooks with their delivery status. */
-  private CompletableFuture<RestResponse> list(RestRequest http) {
+  private RestResponse list(RestRequest http) {
     String namespace = http.param("namespace");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    ListWebhooksResponse response =
+        admin.call(
             AdminServiceGrpc.getListWebhooksMethod(),
-            ListWebhooksRequest.newBuilder().setNamespace(namespace).build())
-        .thenApply(response -> {
-          ObjectNode document = Json.object();
-          ArrayNode webhooks = document.putArray("webhooks");
-          response.getWebhooksList().forEach(state -> write(webhooks.addObject(), state));
-          return parameters.reply().with(document);
-        });
+            ListWebhooksRequest.newBuilder().setNamespace(namespace).build());
+    ObjectNode document = Json.object();
+    ArrayNode webhooks = document.putArray("webhooks");
+    response.getWebhooksList().forEach(state -> write(webhooks.addObject(), state));
+    return parameters.reply().with(document);
   }
 
   /** Adds a webhook, or replaces the one with the same name. Returns its secret. */
-  private CompletableFuture<RestResponse> put(RestRequest http) {
+  private RestResponse put(RestRequest http) {
     String namespace = http.param("namespace");
     String name = http.param("webhook");
     Parameters parameters = new Parameters(http, List.of());
@@ -78,50 +77,39 @@ record WebhooksResource(ForwardedAdminService admin) {
             .setNamespace(namespace)
             .setSecret(Objects.requireNonNullElse(body.text("secret"), ""))
             .build();
-    return admin
-        .call(http.call(), AdminServiceGrpc.getSetWebhookMethod(), set)
-        .thenApply(response ->
-            parameters
-                .reply()
-                .with(
-                    Json.object()
-                        .put("name", name)
-                        .put("url", set.getWebhook().getUrl())
-                        .put("secret", response.getSecret())));
+    SetWebhookResponse response = admin.call(AdminServiceGrpc.getSetWebhookMethod(), set);
+    return parameters
+        .reply()
+        .with(
+            Json.object()
+                .put("name", name)
+                .put("url", set.getWebhook().getUrl())
+                .put("secret", response.getSecret()));
   }
 
   /** Sends a test message. A receiver's failure is part of the result, not an error. */
-  private CompletableFuture<RestResponse> test(RestRequest http) {
+  private RestResponse test(RestRequest http) {
     String namespace = http.param("namespace");
     String name = http.param("webhook");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
+    TestWebhookResponse response =
+        admin.call(
             AdminServiceGrpc.getTestWebhookMethod(),
-            TestWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build())
-        .thenApply(response -> {
-          ObjectNode document =
-              Json.object().put("name", name).put("delivered", response.getDelivered());
-          return parameters
-              .reply()
-              .with(
-                  response.getDelivered()
-                      ? document
-                      : document.put("failure", response.getFailure()));
-        });
+            TestWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build());
+    ObjectNode document = Json.object().put("name", name).put("delivered", response.getDelivered());
+    return parameters
+        .reply()
+        .with(response.getDelivered() ? document : document.put("failure", response.getFailure()));
   }
 
-  private CompletableFuture<RestResponse> delete(RestRequest http) {
+  private RestResponse delete(RestRequest http) {
     String namespace = http.param("namespace");
     String name = http.param("webhook");
     Parameters parameters = new Parameters(http, List.of());
-    return admin
-        .call(
-            http.call(),
-            AdminServiceGrpc.getDeleteWebhookMethod(),
-            DeleteWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build())
-        .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
+    admin.call(
+        AdminServiceGrpc.getDeleteWebhookMethod(),
+        DeleteWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build());
+    return parameters.reply().with(Json.object().put("deleted", name));
   }
 
   private static void write(ObjectNode row, WebhookState state) {

@@ -184,12 +184,11 @@ final class ShardCallsTest {
 
       // Each call starts at another shard.
       for (int i = 0; i < 3; i++) {
-        assertThat(StatusCall.start(calls, "main").join().getProblems(0).getCode())
+        assertThat(StatusCall.read(calls, "main").getProblems(0).getCode())
             .isEqualTo("NODE_UNREACHABLE");
       }
       connected.shutdownNow();
-      assertThat(StatusCall.start(calls, "main").join().getProblems(0).getCode())
-          .isEqualTo("NO_QUORUM");
+      assertThat(StatusCall.read(calls, "main").getProblems(0).getCode()).isEqualTo("NO_QUORUM");
     } finally {
       isolated.shutdownNow();
       connected.shutdownNow();

@@ -25,6 +25,9 @@ public final class DirectMethods {
      * @param cancelled whether the caller no longer waits for the response
      */
     CompletableFuture<R> start(Q request, Deadline deadline, BooleanSupplier cancelled);
+
+    /** Wakes a handler that blocks, and so cannot poll, once its caller no longer waits. */
+    default void abandon(CompletableFuture<R> response) {}
   }
 
   private record Method(MethodDescriptor<?, ?> descriptor, Handler<?, ?> handler) {}

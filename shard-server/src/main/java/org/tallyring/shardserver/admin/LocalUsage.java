@@ -1,11 +1,13 @@
 package org.tallyring.shardserver.admin;
 
+import static org.tallyring.access.Blocking.await;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.v1.GetUsageResponse;
 import org.tallyring.proto.v1.KindUsage;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -20,7 +22,7 @@ import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.shardserver.read.ShardFanOut;
 
-/** Measures this shard's part of a usage report. */
+/** Measures this shard's part of a usage report. Blocks. */
 public final class LocalUsage {
 
   private final String shardId;
@@ -37,7 +39,7 @@ public final class LocalUsage {
     this.fanOut = fanOut;
   }
 
-  CompletableFuture<GetUsageResponse> read(List<NamespaceDefinition> namespaces, boolean byKind) {
+  GetUsageResponse read(List<NamespaceDefinition> namespaces, boolean byKind) {
     return byKind
         ? read(
             (engine, shares) -> measure(engine, shares, namespaces),
@@ -48,20 +50,20 @@ public final class LocalUsage {
             (part, ranges) -> part.addAllNamespaces(totals(namespaces, ranges)));
   }
 
-  private <T> CompletableFuture<GetUsageResponse> read(
+  private <T> GetUsageResponse read(
       BiFunction<RangeEngine, DiskShares, T> measure,
       BiConsumer<GetUsageResponse.Builder, List<T>> sum) {
-    return fanOut
-        .local(
-            fanOut.allRanges(),
-            (id, engine) ->
-                measure.apply(
-                    engine, held.find(id).map(RangeHandle::diskShares).orElseGet(DiskShares::new)))
-        .thenApply(found -> {
-          GetUsageResponse.Builder part = status().addAllRangeIds(found.ranges());
-          sum.accept(part, found.responses());
-          return part.build();
-        });
+    FanOut.Result<T> found =
+        await(
+            fanOut.local(
+                fanOut.allRanges(),
+                (id, engine) ->
+                    measure.apply(
+                        engine,
+                        held.find(id).map(RangeHandle::diskShares).orElseGet(DiskShares::new))));
+    GetUsageResponse.Builder part = status().addAllRangeIds(found.ranges());
+    sum.accept(part, found.responses());
+    return part.build();
   }
 
   /** The heap and then the disk of each namespace. */

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.admin;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,24 +12,17 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.ListRangesRequest;
-import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.controller.LoadSource;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.topology.planning.RangeLoads;
 
 /** Collects the status of all ranges from their owners. */
 public final class RangeListing implements LoadSource {
 
   private static final Logger log = LoggerFactory.getLogger(RangeListing.class);
-
-  private static final long PEER_SECONDS = 5;
 
   /** Rates measured over a shorter time are too noisy to represent a range's load. */
   static final long MIN_MEASURED_MILLIS = 30_000;
@@ -48,31 +43,41 @@ public final class RangeListing implements LoadSource {
     this.peers = peers;
   }
 
-  /** Lists the ranges of this shard, or of all owners that respond, sorted by id. */
-  public CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
-    List<Member> others =
+  /** Lists the ranges of all owners that respond, sorted by id. */
+  public CompletableFuture<List<RangeStatus>> all() {
+    return list(
         watch.view().members().values().stream()
-            .filter(member -> !localOnly && !member.getId().equals(shardId))
-            .toList();
-    return Calls.<RangeHandle, RangeStatus>toEach(ranges.all(), RangeHandle::status)
-        .thenCombine(
-            Calls.<Member, List<RangeStatus>>toEach(others, this::remote),
-            (own, ofPeers) -> {
-              // Two shards may report a range while it moves; the higher epoch wins.
-              Map<Integer, RangeStatus> byId = new TreeMap<>();
-              for (RangeStatus status :
-                  Iterables.concat(own.values(), Iterables.concat(ofPeers.values()))) {
-                byId.merge(
-                    status.getRangeId(), status, (a, b) -> a.getEpoch() >= b.getEpoch() ? a : b);
-              }
-              return List.copyOf(byId.values());
-            });
+            .filter(member -> !member.getId().equals(shardId))
+            .toList());
+  }
+
+  /** Lists the ranges of this shard, sorted by id. */
+  public CompletableFuture<List<RangeStatus>> own() {
+    return list(List.of());
+  }
+
+  private CompletableFuture<List<RangeStatus>> list(List<Member> others) {
+    List<CompletableFuture<List<RangeStatus>>> parts = new ArrayList<>();
+    for (RangeHandle range : ranges.all()) {
+      parts.add(range.status().thenApply(status -> status == null ? List.of() : List.of(status)));
+    }
+    others.forEach(peer -> parts.add(remote(peer)));
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> {
+          // Two shards may report a range while it moves; the higher epoch wins.
+          Map<Integer, RangeStatus> byId = new TreeMap<>();
+          for (RangeStatus status :
+              Iterables.concat(Lists.transform(parts, CompletableFuture::resultNow))) {
+            byId.merge(status.getRangeId(), status, (a, b) -> a.getEpoch() >= b.getEpoch() ? a : b);
+          }
+          return List.copyOf(byId.values());
+        });
   }
 
   @Override
   public CompletableFuture<Optional<RangeLoads>> measure() {
     int rangeCount = watch.view().config().getRangeCount();
-    return list(false).thenApply(statuses -> loads(statuses, rangeCount));
+    return all().thenApply(statuses -> loads(statuses, rangeCount));
   }
 
   /** The loads, if every range was measured for long enough. */
@@ -85,14 +90,6 @@ public final class RangeListing implements LoadSource {
         RangeLoads.of(
             byId.stream().mapToLong(RangeStatus::getIncrementsPerSecond).toArray(),
             byId.stream().mapToLong(RangeStatus::getBytes).toArray()));
-  }
-
-  /** Requests the status of the ranges that a peer serves. */
-  public static CompletableFuture<List<RangeStatus>> request(PeerChannels channels, Member peer) {
-    ListRangesRequest request = ListRangesRequest.newBuilder().setLocalOnly(true).build();
-    return channels
-        .call(peer, AdminServiceGrpc.getListRangesMethod(), request, PEER_SECONDS)
-        .thenApply(ListRangesResponse::getRangesList);
   }
 
   private CompletableFuture<List<RangeStatus>> remote(Member peer) {

@@ -1,14 +1,17 @@
 package org.tallyring.shardserver.admin;
 
+import static org.tallyring.access.Blocking.await;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.InstantSource;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Maintenance;
 import org.tallyring.proto.internal.v1.StoredReplicas;
 import org.tallyring.proto.v1.AcceptBookieLossRequest;
 import org.tallyring.proto.v1.AcceptBookieLossResponse;
+import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.CountReplicasResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListBookiesResponse;
@@ -26,66 +29,36 @@ import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.coordination.ValueStore;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RegisteredBookies;
-import org.tallyring.shardserver.peer.Calls;
 
-/** Serves the admin calls about bookies, replicas, the storage format and scheduled tasks. */
-public final class StorageCalls {
+/**
+ * Serves the admin calls about bookies, replicas, the storage format and scheduled tasks. Blocks.
+ */
+public record StorageCalls(
+    RegisteredBookies bookies, ValueStore<Maintenance> maintenance, InstantSource clock) {
 
-  private final RegisteredBookies bookies;
-  private final ValueStore<Maintenance> maintenance;
-  private final InstantSource clock;
-  private final Executor executor;
-
-  /**
-   * Creates the handler.
-   *
-   * @param executor runs tasks that block
-   */
-  public StorageCalls(
-      RegisteredBookies bookies,
-      ValueStore<Maintenance> maintenance,
-      InstantSource clock,
-      Executor executor) {
-    this.bookies = bookies;
-    this.maintenance = maintenance;
-    this.clock = clock;
-    this.executor = executor;
+  public ListBookiesResponse listBookies() {
+    return ListBookiesResponse.newBuilder().addAllBookies(await(bookies.list())).build();
   }
 
-  public CompletableFuture<ListBookiesResponse> listBookies() {
-    return Calls.mapStoreFailure(bookies.list())
-        .thenApply(all -> ListBookiesResponse.newBuilder().addAllBookies(all).build());
+  public RemoveBookieResponse removeBookie(RemoveBookieRequest request) {
+    return RemoveBookieResponse.newBuilder()
+        .setLedgersLeft(await(bookies.remove(request.getBookieId(), request.getReplace())))
+        .build();
   }
 
-  public CompletableFuture<RemoveBookieResponse> removeBookie(RemoveBookieRequest request) {
-    return Calls.mapStoreFailure(bookies.remove(request.getBookieId(), request.getReplace()))
-        .thenApply(left -> RemoveBookieResponse.newBuilder().setLedgersLeft(left).build());
+  public AcceptBookieLossResponse acceptBookieLoss(AcceptBookieLossRequest request) {
+    String problem = await(bookies.acceptLoss(request.getBookieId()));
+    return AcceptBookieLossResponse.newBuilder().setProblem(problem).build();
   }
 
-  public CompletableFuture<AcceptBookieLossResponse> acceptBookieLoss(
-      AcceptBookieLossRequest request) {
-    return Calls.mapStoreFailure(bookies.acceptLoss(request.getBookieId()))
-        .thenApply(problem -> AcceptBookieLossResponse.newBuilder().setProblem(problem).build());
+  public UpdateClusterResponse updateCluster(UpdateClusterRequest request) {
+    List<Bookie> all = await(bookies.list());
+    Maintenance raised =
+        update(stored -> ReplicaSetting.raised(stored, request.getReplicas(), all));
+    return UpdateClusterResponse.newBuilder().setReplicas(ReplicaSetting.of(raised)).build();
   }
 
-  public CompletableFuture<UpdateClusterResponse> updateCluster(UpdateClusterRequest request) {
-    return Calls.mapStoreFailure(
-            bookies
-                .list()
-                .thenCompose(all ->
-                    maintenance.update(
-                        stored -> ReplicaSetting.raised(stored, request.getReplicas(), all))))
-        .thenApply(stored ->
-            UpdateClusterResponse.newBuilder()
-                .setReplicas(ReplicaSetting.of(stored.value()))
-                .build());
-  }
-
-  public CompletableFuture<CountReplicasResponse> countReplicas() {
-    return Calls.mapStoreFailure(CompletableFuture.supplyAsync(this::count, executor));
-  }
-
-  private CountReplicasResponse count() {
+  public CountReplicasResponse countReplicas() {
     try {
       StoredReplicas counted = bookies.countReplicas();
       return CountReplicasResponse.newBuilder()
@@ -93,22 +66,18 @@ public final class StorageCalls {
           .setPendingBytes(counted.getPendingBytes())
           .build();
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CoordinationException("the shard is stopping", e);
+      throw CoordinationException.of("the shard is stopping", e);
     }
   }
 
-  public CompletableFuture<UpgradeResponse> changeFormat(UnaryOperator<Maintenance> change) {
-    return Calls.mapStoreFailure(maintenance.update(change))
-        .thenApply(stored ->
-            UpgradeResponse.newBuilder()
-                .setStorageFormat(FormatSwitch.formatOf(stored.value()))
-                .setNewestFormat(StorageFormat.LATEST)
-                .build());
+  public UpgradeResponse changeFormat(UnaryOperator<Maintenance> change) {
+    return UpgradeResponse.newBuilder()
+        .setStorageFormat(FormatSwitch.formatOf(update(change)))
+        .setNewestFormat(StorageFormat.LATEST)
+        .build();
   }
 
-  public CompletableFuture<RecordTaskSuccessResponse> recordSuccess(
-      RecordTaskSuccessRequest request) {
+  public RecordTaskSuccessResponse recordSuccess(RecordTaskSuccessRequest request) {
     if (request.getTask() == Task.TASK_UNSPECIFIED || request.getTask() == Task.UNRECOGNIZED) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -116,9 +85,13 @@ public final class StorageCalls {
           request.getTaskValue(),
           "TASK_BACKUP or TASK_VERIFY");
     }
-    return Calls.mapStoreFailure(
-            maintenance.update(stored ->
-                stored.toBuilder().putLastMillis(request.getTaskValue(), clock.millis()).build()))
-        .thenApply(stored -> RecordTaskSuccessResponse.getDefaultInstance());
+    update(
+        stored -> stored.toBuilder().putLastMillis(request.getTaskValue(), clock.millis()).build());
+    return RecordTaskSuccessResponse.getDefaultInstance();
+  }
+
+  @CanIgnoreReturnValue
+  private Maintenance update(UnaryOperator<Maintenance> change) {
+    return await(maintenance.update(change)).value();
   }
 }

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.alert;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -16,10 +18,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 
 /**
@@ -55,31 +58,32 @@ final class HttpSender implements WebhookSender, AutoCloseable {
   @Override
   public CompletableFuture<Void> send(WebhookTarget target, WebhookMessage message) {
     URI address = URI.create(target.webhook().getUrl());
-    return CompletableFuture.runAsync(() -> requireAllowedTarget(address), threads)
-        .thenCompose(allowed -> exchange(request(address, target, message)))
-        .handle((response, failure) -> {
-          if (failure != null) {
-            throw new DeliveryException(reason(Errors.unwrap(failure)));
-          }
-          if (response.statusCode() == GONE) {
-            throw new DeliveryException(
-                "status 410: delivery is suspended until the webhook is set again",
-                Duration.ZERO,
-                true);
-          }
-          if (response.statusCode() < 200 || response.statusCode() > 299) {
-            throw new DeliveryException(
-                "status " + response.statusCode(), retryAfter(response), false);
-          }
-          return null;
-        });
+    return CompletableFuture.runAsync(() -> deliver(address, target, message), Blocking.THREADS);
+  }
+
+  private void deliver(URI address, WebhookTarget target, WebhookMessage message) {
+    ResponseInfo response;
+    try {
+      // A name lookup would hold a carrier thread, and so delay all cold calls.
+      await(CompletableFuture.runAsync(() -> requireAllowedTarget(address), threads));
+      response = exchange(request(address, target, message));
+    } catch (RuntimeException failure) {
+      throw new DeliveryException(reason(Errors.unwrap(failure)));
+    }
+    if (response.statusCode() == GONE) {
+      throw new DeliveryException(
+          "status 410: delivery is suspended until the webhook is set again", Duration.ZERO, true);
+    }
+    if (response.statusCode() < 200 || response.statusCode() > 299) {
+      throw new DeliveryException("status " + response.statusCode(), retryAfter(response), false);
+    }
   }
 
   /**
    * Returns the status and headers. The request timeout covers only those, so the body has its own.
    * The body is read only so that the connection can be reused.
    */
-  private CompletableFuture<ResponseInfo> exchange(HttpRequest request) {
+  private ResponseInfo exchange(HttpRequest request) {
     CompletableFuture<ResponseInfo> head = new CompletableFuture<>();
     CompletableFuture<?> fullResponse =
         http.sendAsync(
@@ -88,20 +92,15 @@ final class HttpSender implements WebhookSender, AutoCloseable {
               head.complete(info);
               return HttpResponse.BodySubscribers.discarding();
             });
-    var _ =
-        fullResponse.whenComplete((response, failure) -> {
-          if (failure != null) {
-            head.completeExceptionally(failure);
-          }
-        });
-    return head.thenCompose(info ->
-        fullResponse
-            .copy()
-            .orTimeout(BODY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .handle((response, failure) -> {
-              fullResponse.cancel(true);
-              return info;
-            }));
+    Blocking.awaitAny(List.of(head, fullResponse));
+    if (!head.isDone()) {
+      // The exchange has failed before the headers.
+      await(fullResponse);
+    }
+    if (!Blocking.isDoneWithin(fullResponse, BODY_TIMEOUT)) {
+      fullResponse.cancel(true);
+    }
+    return head.resultNow();
   }
 
   private Duration retryAfter(ResponseInfo response) {

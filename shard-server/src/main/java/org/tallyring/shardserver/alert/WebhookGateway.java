@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.PauseWebhookRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -26,7 +26,7 @@ import org.tallyring.proto.v1.Webhook;
 public final class WebhookGateway implements WebhookSender, AutoCloseable {
 
   /** A REST request times out after 10 s. */
-  private static final long TEST_TIMEOUT_SECONDS = 8;
+  private static final Duration TEST_TIMEOUT = Duration.ofSeconds(8);
 
   private record Id(long originUid, String webhook, int revision) {}
 
@@ -114,8 +114,11 @@ public final class WebhookGateway implements WebhookSender, AutoCloseable {
     return Duration.ofNanos(until == null ? 0 : Math.max(0, until - nanos.getAsLong()));
   }
 
-  /** Makes one attempt to deliver a test message. It does not count in the webhook's status. */
-  public CompletableFuture<TestWebhookResponse> test(
+  /**
+   * Makes one attempt to deliver a test message, and blocks. It does not count in the webhook's
+   * status.
+   */
+  public TestWebhookResponse test(
       NamespaceDefinition namespace, Webhook webhook, ByteString signingKey, long nowMillis) {
     WebhookTarget target =
         new WebhookTarget(
@@ -125,25 +128,24 @@ public final class WebhookGateway implements WebhookSender, AutoCloseable {
             signingKey);
     Duration pause = pauseOf(target);
     if (!pause.isZero()) {
-      return CompletableFuture.completedFuture(
-          failed("not sent: the receiver's Retry-After ends in " + (pause.toSeconds() + 1) + " s"));
+      return failed(
+          "not sent: the receiver's Retry-After ends in " + (pause.toSeconds() + 1) + " s");
     }
-    return send(target, WebhookMessage.test(cluster, namespace.getName(), webhook, nowMillis))
-        // A late Retry-After still counts.
-        .copy()
-        .orTimeout(TEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .thenApply(accepted -> TestWebhookResponse.newBuilder().setDelivered(true).build())
-        .exceptionally(failure -> failed(reasonOfTest(Errors.unwrap(failure))));
-  }
-
-  private static String reasonOfTest(Throwable cause) {
-    if (cause instanceof DeliveryException rejection && rejection.isGone()) {
-      // Unlike for an alert, this suspends nothing.
-      return "status 410";
+    // The attempt outlasts the wait, because a late Retry-After still counts.
+    CompletableFuture<Void> sent =
+        send(target, WebhookMessage.test(cluster, namespace.getName(), webhook, nowMillis));
+    if (!Blocking.isDoneWithin(sent, TEST_TIMEOUT)) {
+      return failed("no response within " + TEST_TIMEOUT.toSeconds() + " s");
     }
-    return cause instanceof TimeoutException
-        ? "no response within " + TEST_TIMEOUT_SECONDS + " s"
-        : DeliveryException.reasonOf(cause);
+    if (!sent.isCompletedExceptionally()) {
+      return TestWebhookResponse.newBuilder().setDelivered(true).build();
+    }
+    Throwable cause = sent.exceptionNow();
+    // Unlike for an alert, a 410 suspends nothing.
+    return failed(
+        cause instanceof DeliveryException rejection && rejection.isGone()
+            ? "status 410"
+            : DeliveryException.reasonOf(cause));
   }
 
   private static TestWebhookResponse failed(String reason) {

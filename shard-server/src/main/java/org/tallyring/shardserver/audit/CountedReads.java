@@ -1,27 +1,23 @@
 package org.tallyring.shardserver.audit;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
-import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Status.Code;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalHold;
-import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
 import org.tallyring.proto.v1.CountedChange;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.HoldJournalRequest;
@@ -29,6 +25,7 @@ import org.tallyring.proto.v1.HoldJournalResponse;
 import org.tallyring.proto.v1.JournalCursor;
 import org.tallyring.proto.v1.ListIncrementsRequest;
 import org.tallyring.proto.v1.ListIncrementsResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ReadCountedRequest;
 import org.tallyring.proto.v1.ReadCountedResponse;
 import org.tallyring.query.plan.RequestChecks;
@@ -39,18 +36,13 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.term.AppliedJournal;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.ownership.term.ShardContext;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.topology.hash.KeyHash;
 
-/**
- * Serves the calls that read what a range has counted, or forwards them to its owner. Thread-safe.
- */
+/** Serves the calls that read what a range has counted, on its owner. Blocks. */
 public final class CountedReads {
 
   // A page ends with the entry that exceeds either.
@@ -64,43 +56,36 @@ public final class CountedReads {
 
   private final ShardContext shard;
   private final ShardRanges ranges;
-  private final RangeOwners owners;
-  private final PeerChannels peers;
+
   private final NamespaceDirectory namespaces;
-  private final Executor blocking;
+
   private final HashFunction signer =
       Hashing.hmacSha256(UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
   private final Semaphore listings = new Semaphore(CONCURRENT_LISTINGS);
 
-  public CountedReads(
-      ShardContext shard,
-      ShardRanges ranges,
-      RangeOwners owners,
-      PeerChannels peers,
-      NamespaceDirectory namespaces,
-      Executor blocking) {
+  public CountedReads(ShardContext shard, ShardRanges ranges, NamespaceDirectory namespaces) {
     this.shard = shard;
     this.ranges = ranges;
-    this.owners = owners;
-    this.peers = peers;
     this.namespaces = namespaces;
-    this.blocking = blocking;
   }
 
-  public CompletableFuture<ListIncrementsResponse> list(ListIncrementsRequest request) {
+  /** Returns the range of a request's key. */
+  public int rangeOf(ListIncrementsRequest request) {
+    KeyHash hash =
+        new KeyHash(request.getNamespace().isEmpty() ? Namespaces.DEFAULT : request.getNamespace());
+    return shard.table().rangeOf(hash.hash(request.getKey().toByteArray()));
+  }
+
+  public ListIncrementsResponse list(ListIncrementsRequest request) {
     RequestChecks.checkKey("key", request.getKey());
-    return (request.getMetric().isEmpty()
-            ? namespaces.find(request.getNamespace(), List.of())
-            : namespaces.findWithMetric(request.getNamespace(), request.getMetric()))
-        .thenCompose(namespace ->
-            atOwner(
-                shard
-                    .table()
-                    .rangeOf(new KeyHash(namespace.getName()).hash(request.getKey().toByteArray())),
-                request.getLocalOnly(),
-                owner -> owner.listIncrements(request.toBuilder().setLocalOnly(true).build()),
-                (range, journal) ->
-                    limited(new KeyIncrements(request, namespace, journal, signer))));
+    NamespaceDefinition namespace =
+        await(
+            request.getMetric().isEmpty()
+                ? namespaces.find(request.getNamespace(), List.of())
+                : namespaces.findWithMetric(request.getNamespace(), request.getMetric()));
+    return withJournal(
+        rangeOf(request),
+        (range, journal) -> limited(new KeyIncrements(request, namespace, journal, signer)));
   }
 
   private ListIncrementsResponse limited(KeyIncrements increments) {
@@ -118,13 +103,10 @@ public final class CountedReads {
     }
   }
 
-  public CompletableFuture<ReadCountedResponse> read(ReadCountedRequest request) {
+  public ReadCountedResponse read(ReadCountedRequest request) {
     long startMillis = nowMillis();
-    return atOwner(
-        request.getRangeId(),
-        request.getLocalOnly(),
-        owner -> owner.readCounted(request.toBuilder().setLocalOnly(true).build()),
-        (range, journal) -> page(request, journal, startMillis));
+    return withJournal(
+        request.getRangeId(), (range, journal) -> page(request, journal, startMillis));
   }
 
   private static ReadCountedResponse page(
@@ -200,7 +182,7 @@ public final class CountedReads {
     return new Position(JournalLayout.beginning(range).segmentToRead(), 0);
   }
 
-  public CompletableFuture<HoldJournalResponse> hold(HoldJournalRequest request) {
+  public HoldJournalResponse hold(HoldJournalRequest request) {
     NameChecks.check("archive", request.getArchive());
     if (!request.getNamespace().isEmpty()) {
       NameChecks.check("namespace", request.getNamespace());
@@ -213,11 +195,7 @@ public final class CountedReads {
           request.getRetentionMillis(),
           "0 to 30 days");
     }
-    return atOwner(
-        request.getRangeId(),
-        request.getLocalOnly(),
-        owner -> owner.holdJournal(request.toBuilder().setLocalOnly(true).build()),
-        (range, journal) -> hold(request, range, journal));
+    return withJournal(request.getRangeId(), (range, journal) -> hold(request, range, journal));
   }
 
   private HoldJournalResponse hold(
@@ -260,27 +238,10 @@ public final class CountedReads {
     return shard.environment().clock().millis();
   }
 
-  private <R> CompletableFuture<R> atOwner(
-      int rangeId,
-      boolean forwarded,
-      Function<AdminServiceFutureStub, ListenableFuture<R>> remote,
-      BiFunction<RangeHandle, AppliedJournal, R> local) {
-    RangeOwners.checkRange(rangeId, shard.table().rangeCount());
-    Optional<RangeHandle> range =
-        ranges.find(rangeId).filter(held -> held.state() == RangeState.SERVING);
-    if (range.isPresent()) {
-      return CompletableFuture.supplyAsync(() -> withJournal(range.get(), local), blocking);
-    }
-    Member owner =
-        owners
-            .peerServing(rangeId)
-            .filter(peer -> !forwarded)
-            .orElseThrow(() -> RangeOwners.unavailable(rangeId));
-    return Calls.toFuture(remote.apply(peers.admin(owner.getAddress())));
-  }
-
-  private <R> R withJournal(RangeHandle range, BiFunction<RangeHandle, AppliedJournal, R> reader) {
+  private <R> R withJournal(int rangeId, BiFunction<RangeHandle, AppliedJournal, R> reader) {
+    RangeHandle range = RangeOwners.requireServing(rangeId, ranges);
     try {
+      // A cancelled wait would leave the journal open.
       AppliedJournal journal =
           RangeOwners.served(range.rangeId(), ranges.audit().journal(range).join());
       try (StoredJournal stored = journal.stored()) {

@@ -1,11 +1,11 @@
 package org.tallyring.shardserver.audit;
 
-import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.DamagedHistory;
 import org.tallyring.proto.v1.RepairHistoryRequest;
@@ -13,17 +13,16 @@ import org.tallyring.proto.v1.RepairHistoryResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.engine.apply.StoredPart;
-import org.tallyring.shardserver.ownership.HistoryRepair;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.peer.RangeOwners;
-import org.tallyring.shardserver.peer.StreamRelay;
+import org.tallyring.shardserver.peer.ResponseWriter;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
  * Serves {@code AdminService.RepairHistory}. The call runs on the shard that the range is assigned
- * to, which need not be serving it.
+ * to, which need not be serving it. Blocks.
  */
 public final class HistoryRepairs {
 
@@ -32,68 +31,39 @@ public final class HistoryRepairs {
   private final String shardId;
   private final ClusterWatch watch;
   private final HistoryRepair repair;
-  private final PeerChannels peers;
-  private final Executor executor;
 
-  /**
-   * Creates the handler.
-   *
-   * @param executor must provide a thread per call
-   */
   public HistoryRepairs(
-      String shardId,
-      ClusterWatch watch,
-      HistoryRepair repair,
-      PeerChannels peers,
-      Executor executor) {
+      String shardId, ClusterWatch watch, RangeJournals journals, ShardRanges ranges) {
     this.shardId = shardId;
     this.watch = watch;
-    this.repair = repair;
-    this.peers = peers;
-    this.executor = executor;
+    repair = new HistoryRepair(journals, ranges);
   }
 
-  /** Starts a call. It must run before the gRPC handler returns. */
-  public void begin(
-      RepairHistoryRequest request, ServerCallStreamObserver<RepairHistoryResponse> call) {
+  /** Returns the live peer that the range is assigned to, if any. */
+  public Optional<Member> assignee(RepairHistoryRequest request) {
     ClusterView view = watch.view();
-    int rangeId = request.getRangeId();
-    RangeOwners.checkRange(rangeId, view.config().getRangeCount());
-    Member assigned = view.members().get(view.assigned(rangeId));
-    if (assigned != null && assigned.getId().equals(shardId)) {
-      // Without a handler, a message to a caller that has cancelled would throw.
-      call.setOnCancelHandler(() -> {});
-      executor.execute(() -> {
-        try {
-          run(request, call);
-          call.onCompleted();
-        } catch (RuntimeException e) {
-          call.onError(Calls.toStatus(e));
-        }
-      });
-    } else if (assigned == null || request.getLocalOnly()) {
-      throw RangeOwners.unavailable(rangeId);
-    } else {
-      peers
-          .adminStreams(assigned.getAddress())
-          .repairHistory(request.toBuilder().setLocalOnly(true).build(), new StreamRelay<>(call));
-    }
+    RangeOwners.checkRange(request.getRangeId(), view.config().getRangeCount());
+    return Optional.ofNullable(view.members().get(view.assigned(request.getRangeId())))
+        .filter(member -> !member.getId().equals(shardId));
   }
 
-  private void run(
-      RepairHistoryRequest request, ServerCallStreamObserver<RepairHistoryResponse> call) {
+  public void run(RepairHistoryRequest request, ResponseWriter<RepairHistoryResponse> responses) {
     int rangeId = request.getRangeId();
+    RangeOwners.checkRange(rangeId, watch.view().config().getRangeCount());
+    Runnable requireWanted =
+        () -> {
+          Blocking.checkCancelled();
+          ClusterView view = watch.view();
+          if (!view.assigned(rangeId).equals(shardId) || !view.members().containsKey(shardId)) {
+            throw RangeOwners.unavailable(rangeId);
+          }
+        };
+    requireWanted.run();
     boolean discarding = request.getDiscardFilesCount() > 0;
     List<Long> files =
         repair.files(rangeId).keySet().stream()
             .filter(file -> !discarding || request.getDiscardFilesList().contains(file))
             .toList();
-    Runnable requireWanted =
-        () -> {
-          if (call.isCancelled() || !watch.view().assigned(rangeId).equals(shardId)) {
-            throw RangeOwners.unavailable(rangeId);
-          }
-        };
     List<StoredPart> damaged = new ArrayList<>();
     for (int i = 0; i < files.size(); i++) {
       requireWanted.run();
@@ -103,7 +73,7 @@ public final class HistoryRepairs {
         damaged.add(damage.part());
         response.addDamaged(message(damage));
       }
-      call.onNext(response.build());
+      responses.sendProgress(response.build());
     }
     if (discarding && !damaged.isEmpty()) {
       repair.discard(rangeId, damaged, requireWanted);

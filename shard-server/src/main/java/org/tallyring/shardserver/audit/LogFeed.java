@@ -1,16 +1,16 @@
 package org.tallyring.shardserver.audit;
 
+import static org.tallyring.access.Blocking.await;
+
+import com.google.common.collect.Comparators;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status.Code;
-import io.grpc.stub.ServerCallStreamObserver;
-import java.util.ArrayDeque;
+import java.io.UncheckedIOException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.Tasks;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SegmentHeader;
@@ -26,94 +26,95 @@ import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
+import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.term.AppliedJournal;
-import org.tallyring.shardserver.peer.Calls;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.peer.ResponseWriter;
 
 /**
- * Streams a local range's journal to one ReadLog call.
+ * Streams a range's journal to one ReadLog call. It runs on the owner, because only that knows the
+ * last acknowledged entry of the open segment. Blocks.
  *
- * <p><b>Flow control.</b> The next chunk is read only after the previous one is sent, so a slow
- * client holds one chunk in memory.
- *
- * <p>Journal threads deliver entries, and gRPC threads signal readiness. One lock guards all state,
- * and nothing blocks under it.
+ * <p>The next chunk is read only after the previous one is sent, so a slow client holds one chunk
+ * in memory.
  */
-final class LogFeed {
+public final class LogFeed {
 
   private final ReadLogRequest request;
-  private final ServerCallStreamObserver<ReadLogResponse> call;
-  private final Queue<StoredEntry> waiting = new ArrayDeque<>();
+  private final ResponseWriter<ReadLogResponse> responses;
 
   /** The uids seen for the requested namespace. Deletions carry only the uid. */
   private final Set<Long> uids = new HashSet<>();
 
-  private @Nullable AppliedJournal journal;
-
   /** Replays entries to identify duplicate rows; null unless the request sets {@code counted}. */
   private @Nullable RangeEngine replay;
 
-  private Position at = Position.START;
   private Position first = Position.START;
   private SegmentHeader header = SegmentHeader.getDefaultInstance();
   private long sentCount;
-  private boolean reading;
-  private boolean ended;
 
-  /** Must be called before the gRPC handler returns. */
-  LogFeed(ReadLogRequest request, ServerCallStreamObserver<ReadLogResponse> call) {
+  private LogFeed(ReadLogRequest request, ResponseWriter<ReadLogResponse> responses) {
     this.request = request;
-    this.call = call;
-    call.setOnReadyHandler(this::pump);
-    call.setOnCancelHandler(this::end);
+    this.responses = responses;
   }
 
-  /**
-   * Starts once the journal is open. A null journal means that this shard no longer serves the
-   * range.
-   */
-  void begin(CompletableFuture<@Nullable AppliedJournal> opening) {
-    opening.whenComplete(
-        Tasks.guarded(
-            (opened, failure) -> {
-              if (failure != null) {
-                fail(failure);
-              } else if (opened == null) {
-                fail(RangeOwners.unavailable(request.getRangeId()));
-              } else {
-                begin(opened);
-              }
-            },
-            this::fail));
-  }
-
-  private synchronized void begin(AppliedJournal opened) {
-    if (ended) {
-      opened.stored().close();
-      return;
+  public static void serve(
+      ShardRanges ranges, ReadLogRequest request, ResponseWriter<ReadLogResponse> responses) {
+    JournalPosition from = request.getFrom();
+    if (from.getSegment() < 0 || from.getEntry() < 0) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "from",
+          from.getSegment() + ":" + from.getEntry(),
+          "non-negative");
     }
-    journal = opened;
-    first = opened.stored().beginning();
+    RangeHandle range = RangeOwners.requireServing(request.getRangeId(), ranges);
+    // A cancelled wait would leave the journal open.
+    AppliedJournal journal =
+        RangeOwners.served(range.rangeId(), ranges.audit().journal(range).join());
+    try (StoredJournal _ = journal.stored()) {
+      new LogFeed(request, responses).sendAll(journal);
+    }
+  }
+
+  private void sendAll(AppliedJournal journal) {
+    StoredJournal stored = journal.stored();
+    first = stored.beginning();
     if (request.hasFrom()) {
-      Position from = justBefore(request.getFrom());
-      first = from.compareTo(first) > 0 ? from : first;
+      first = Comparators.max(first, justBefore(request.getFrom()));
     }
+    Position at = Position.START;
     if (request.getCounted()) {
-      if (!opened.stored().beginning().equals(Position.START)) {
-        fail(notKept());
-        return;
+      if (!stored.beginning().equals(Position.START)) {
+        throw notKept();
       }
       replay = new RangeEngine(request.getRangeId(), HistoryFiles.NONE, StorageFormat.INITIAL);
-      pump();
-      return;
-    }
-    // Read the segment header even when starting mid-segment: it names the owner and epoch.
-    at = new Position(first.segment(), -1);
-    if (first.entry() < 0) {
-      pump();
     } else {
-      read(new Position(first.segment(), 0));
+      at = new Position(first.segment(), -1);
+      if (first.entry() >= 0) {
+        // Read the segment header even when starting mid-segment: it names the owner and epoch.
+        at =
+            sendChunk(
+                journal, at, Comparators.min(new Position(first.segment(), 0), journal.upTo()));
+      }
     }
+    while (at.compareTo(journal.upTo()) < 0 && !isLimitReached()) {
+      at = sendChunk(journal, at, journal.upTo());
+    }
+  }
+
+  /** Returns the position after which the next chunk begins. */
+  private Position sendChunk(AppliedJournal journal, Position after, Position upTo) {
+    Blocking.checkCancelled();
+    List<StoredEntry> read = await(journal.stored().after(after, upTo));
+    if (read.isEmpty()) {
+      return journal.upTo();
+    }
+    read.forEach(this::send);
+    Position last = read.getLast().position();
+    return replay == null ? Comparators.max(last, first) : last;
   }
 
   private static Position justBefore(JournalPosition position) {
@@ -121,54 +122,8 @@ final class LogFeed {
         .justBefore();
   }
 
-  private synchronized void pump() {
-    while (!ended && !reading && journal != null && call.isReady()) {
-      StoredEntry next = waiting.poll();
-      if (next != null) {
-        send(next);
-      } else if (at.compareTo(journal.upTo()) >= 0 || isLimitReached()) {
-        end();
-        call.onCompleted();
-      } else {
-        read(journal.upTo());
-      }
-    }
-  }
-
   private boolean isLimitReached() {
     return request.getLimit() != 0 && sentCount >= request.getLimit();
-  }
-
-  private void read(Position upTo) {
-    AppliedJournal from = journal;
-    if (from == null) {
-      return;
-    }
-    reading = true;
-    Position limit = upTo.compareTo(from.upTo()) < 0 ? upTo : from.upTo();
-    from.stored()
-        .after(at, limit)
-        .whenComplete(
-            Tasks.guarded((read, failure) -> onChunkRead(read, failure, from), this::fail));
-  }
-
-  private synchronized void onChunkRead(
-      @Nullable List<StoredEntry> read, @Nullable Throwable failure, AppliedJournal from) {
-    reading = false;
-    if (failure != null) {
-      fail(failure);
-      return;
-    }
-    if (read == null || read.isEmpty()) {
-      at = from.upTo();
-    } else {
-      waiting.addAll(read);
-      at = read.get(read.size() - 1).position();
-      if (replay == null && at.compareTo(first) < 0) {
-        at = first;
-      }
-    }
-    pump();
   }
 
   private void send(StoredEntry stored) {
@@ -182,10 +137,10 @@ final class LogFeed {
       }
       if (stored.position().compareTo(first) > 0 && !isLimitReached() && isWanted(entry)) {
         sentCount++;
-        call.onNext(ReadLogResponse.newBuilder().setEntry(message(stored, entry)).build());
+        responses.send(ReadLogResponse.newBuilder().setEntry(message(stored, entry)).build());
       }
-    } catch (InvalidProtocolBufferException | IllegalStateException e) {
-      fail(e);
+    } catch (InvalidProtocolBufferException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -260,27 +215,12 @@ final class LogFeed {
     return true;
   }
 
-  private Throwable notKept() {
+  private RuntimeException notKept() {
     return Errors.of(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_JOURNAL_NOT_KEPT,
         "the start of the journal of range "
             + request.getRangeId()
             + " has expired. Increase journal.retention to retain more of it");
-  }
-
-  private synchronized void fail(Throwable failure) {
-    if (!ended) {
-      end();
-      call.onError(Calls.toStatus(failure));
-    }
-  }
-
-  private synchronized void end() {
-    ended = true;
-    waiting.clear();
-    if (journal != null) {
-      journal.stored().close();
-    }
   }
 }

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.correction;
 
-import io.grpc.Context;
+import static org.tallyring.access.Blocking.await;
+
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,8 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
 import org.tallyring.proto.namespace.AttributeRules;
@@ -30,7 +29,7 @@ import org.tallyring.topology.range.RangeTable;
 
 /**
  * Validates updates of attributes, and sends them to the owners of their ranges, following ranges
- * that move. A call completes when every range has journaled and applied its part.
+ * that move. A call blocks until every range has journaled and applied its part.
  */
 public final class AttributeWrites {
   /** A part ends after this many bytes. With the largest update, it still fits a journal entry. */
@@ -42,28 +41,17 @@ public final class AttributeWrites {
   private final NamespaceDirectory namespaces;
   private final ClusterWatch watch;
   private final OwnerCalls owners;
-  private final Executor executor;
 
-  /**
-   * Creates the handler.
-   *
-   * @param executor must provide a thread per call
-   */
   public AttributeWrites(
-      RangeTable table,
-      NamespaceDirectory namespaces,
-      ClusterWatch watch,
-      OwnerCalls owners,
-      Executor executor) {
+      RangeTable table, NamespaceDirectory namespaces, ClusterWatch watch, OwnerCalls owners) {
     this.table = table;
     this.namespaces = namespaces;
     this.watch = watch;
     this.owners = owners;
-    this.executor = executor;
   }
 
   /** Serves SetAttributes. It stops retrying when the current call is cancelled. */
-  public CompletableFuture<SetAttributesResponse> set(SetAttributesRequest request) {
+  public SetAttributesResponse set(SetAttributesRequest request) {
     if (request.getUpdatesCount() < 1 || request.getUpdatesCount() > AttributeRules.MAX_UPDATES) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_SIZE,
@@ -71,14 +59,8 @@ public final class AttributeWrites {
           request.getUpdatesCount(),
           "1.." + AttributeRules.MAX_UPDATES);
     }
-    return namespaces
-        .find(request.getNamespace(), List.of())
-        .thenApplyAsync(
-            seen -> set(request, seen), Context.current().fixedContextExecutor(executor));
-  }
-
-  /** The definition that this shard has seen may predate a declaration or a restore. */
-  private SetAttributesResponse set(SetAttributesRequest request, NamespaceDefinition seen) {
+    // The definition that this shard has seen may predate a declaration or a restore.
+    NamespaceDefinition seen = await(namespaces.find(request.getNamespace(), List.of()));
     Set<String> declared = Set.copyOf(seen.getAttributesList());
     if (request.getUpdatesList().stream()
         .allMatch(update -> declared.containsAll(update.getAttributesMap().keySet()))) {
@@ -90,7 +72,7 @@ public final class AttributeWrites {
         }
       }
     }
-    return write(request, namespaces.findStored(seen.getName()).join().value());
+    return write(request, namespaces.findStored(seen.getName()));
   }
 
   private SetAttributesResponse write(SetAttributesRequest request, NamespaceDefinition namespace) {

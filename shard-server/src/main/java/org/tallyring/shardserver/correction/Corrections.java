@@ -3,12 +3,12 @@ package org.tallyring.shardserver.correction;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
@@ -26,7 +26,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.query.plan.RequestChecks;
-import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.OwnerCalls;
@@ -35,7 +34,8 @@ import org.tallyring.topology.range.RangeTable;
 
 /**
  * Sends a correction to the owners of all affected ranges, following ranges that move. A call
- * completes when every range has journaled and applied it.
+ * blocks until every range has journaled and applied it. Once begun, it continues if the caller
+ * leaves.
  */
 public final class Corrections {
 
@@ -45,39 +45,23 @@ public final class Corrections {
   private final RangeTable table;
   private final NamespaceDirectory namespaces;
   private final OwnerCalls owners;
-  private final Executor executor;
 
-  /**
-   * Creates the handler.
-   *
-   * @param executor must provide a thread per call
-   */
-  public Corrections(
-      RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners, Executor executor) {
+  public Corrections(RangeTable table, NamespaceDirectory namespaces, OwnerCalls owners) {
     this.table = table;
     this.namespaces = namespaces;
     this.owners = owners;
-    this.executor = executor;
   }
 
-  public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
-    check(request);
-    return find(request.getNamespace())
-        .thenApplyAsync(namespace -> deleteKeys(namespace, request, null), executor);
+  public DeleteKeysResponse deleteKeys(DeleteKeysRequest request) {
+    return deleteKeys(request, null);
   }
 
-  public CompletableFuture<DeleteKeysResponse> deleteMetricKeys(DeleteMetricKeysRequest request) {
-    DeleteKeysRequest keys = KeyDeletions.keysOf(request);
-    check(keys);
-    return find(request.getNamespace())
-        .thenApplyAsync(namespace -> deleteKeys(namespace, keys, request.getMetric()), executor);
+  public DeleteKeysResponse deleteMetricKeys(DeleteMetricKeysRequest request) {
+    return deleteKeys(KeyDeletions.keysOf(request), request.getMetric());
   }
 
-  /** Bypasses the cache: after a restore, a stale uid would match nothing. */
-  private CompletableFuture<NamespaceDefinition> find(String namespace) {
-    return namespaces
-        .findStored(namespace.isEmpty() ? Namespaces.DEFAULT : namespace)
-        .thenApply(Versioned::value);
+  private void forEachRange(IntConsumer task) {
+    Blocking.runToCompletion(() -> owners.forEach(table.rangeCount(), task));
   }
 
   private static void check(DeleteKeysRequest request) {
@@ -97,8 +81,10 @@ public final class Corrections {
     }
   }
 
-  private DeleteKeysResponse deleteKeys(
-      NamespaceDefinition namespace, DeleteKeysRequest request, @Nullable String metric) {
+  private DeleteKeysResponse deleteKeys(DeleteKeysRequest request, @Nullable String metric) {
+    check(request);
+    // After a restore, the uid in a stale view would match nothing.
+    NamespaceDefinition namespace = namespaces.findStored(request.getNamespace());
     if (metric != null && Namespaces.metric(namespace, metric).isEmpty()) {
       throw MetricErrors.notFound(metric, namespace.getMetricsList().stream());
     }
@@ -107,29 +93,26 @@ public final class Corrections {
         request.getKeysList().stream()
             .collect(Collectors.groupingBy(key -> table.rangeOf(hash.hash(key.toByteArray()))));
     Map<Integer, DeleteKeysResponse> results = new ConcurrentHashMap<>();
-    owners.forEach(
-        table.rangeCount(),
-        rangeId -> {
-          if (byRange.isEmpty() || byRange.containsKey(rangeId)) {
-            DeleteKeysRequest keys =
-                request.toBuilder()
-                    .clearKeys()
-                    .addAllKeys(byRange.getOrDefault(rangeId, List.of()))
-                    .build();
-            DeleteRangeKeysRequest.Builder part =
-                DeleteRangeKeysRequest.newBuilder()
-                    .setRangeId(rangeId)
-                    .setNamespaceUid(namespace.getUid());
-            if (metric == null) {
-              part.setKeys(keys);
-            } else {
-              part.setMetricKeys(KeyDeletions.from(metric, keys));
-            }
-            results.put(
-                rangeId,
-                owners.call(rangeId, stub -> stub.deleteRangeKeys(part.build())).getDeleted());
-          }
-        });
+    forEachRange(rangeId -> {
+      if (byRange.isEmpty() || byRange.containsKey(rangeId)) {
+        DeleteKeysRequest keys =
+            request.toBuilder()
+                .clearKeys()
+                .addAllKeys(byRange.getOrDefault(rangeId, List.of()))
+                .build();
+        DeleteRangeKeysRequest.Builder part =
+            DeleteRangeKeysRequest.newBuilder()
+                .setRangeId(rangeId)
+                .setNamespaceUid(namespace.getUid());
+        if (metric == null) {
+          part.setKeys(keys);
+        } else {
+          part.setMetricKeys(KeyDeletions.from(metric, keys));
+        }
+        results.put(
+            rangeId, owners.call(rangeId, stub -> stub.deleteRangeKeys(part.build())).getDeleted());
+      }
+    });
     return DeleteKeysResponse.newBuilder()
         .setKeys(results.values().stream().mapToLong(DeleteKeysResponse::getKeys).sum())
         .addAllExamples(
@@ -144,14 +127,10 @@ public final class Corrections {
   /**
    * Clears the positions of a source part whose rows were undone, and returns the other positions.
    */
-  public CompletableFuture<ResetUndoneSourceResponse> reset(ResetUndoneSourceRequest request) {
+  public ResetUndoneSourceResponse reset(ResetUndoneSourceRequest request) {
     RequestChecks.checkKey("source", request.getSourceBytes());
     RequestChecks.checkKey("part", request.getPartBytes());
-    return find(request.getNamespace())
-        .thenApplyAsync(namespace -> reset(namespace.getUid(), request), executor);
-  }
-
-  private ResetUndoneSourceResponse reset(long uid, ResetUndoneSourceRequest request) {
+    long uid = namespaces.findStored(request.getNamespace()).getUid();
     ResetRangeSourceRequest part =
         ResetRangeSourceRequest.newBuilder()
             .setReset(
@@ -162,14 +141,12 @@ public final class Corrections {
             .setDryRun(request.getDryRun())
             .build();
     Map<Integer, ResetRangeSourceResponse> results = new ConcurrentSkipListMap<>();
-    owners.forEach(
-        table.rangeCount(),
-        rangeId ->
-            results.put(
+    forEachRange(rangeId ->
+        results.put(
+            rangeId,
+            owners.call(
                 rangeId,
-                owners.call(
-                    rangeId,
-                    stub -> stub.resetRangeSource(part.toBuilder().setRangeId(rangeId).build()))));
+                stub -> stub.resetRangeSource(part.toBuilder().setRangeId(rangeId).build()))));
     ResetUndoneSourceResponse.Builder response =
         ResetUndoneSourceResponse.newBuilder()
             .setRangeCount(table.rangeCount())
@@ -182,22 +159,11 @@ public final class Corrections {
    * Waits until every range has applied a stored definition. Each would do so a moment later
    * anyway, but the caller's next query must not see the counts from before the change.
    */
-  public CompletableFuture<NamespaceDefinition> rollOut(NamespaceDefinition stored) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          owners.forEach(
-              table.rangeCount(),
-              rangeId ->
-                  owners.call(
-                      rangeId,
-                      stub ->
-                          stub.settleNamespace(
-                              SettleNamespaceRequest.newBuilder()
-                                  .setRangeId(rangeId)
-                                  .setNamespace(stored)
-                                  .build())));
-          return stored;
-        },
-        executor);
+  public void rollOut(NamespaceDefinition stored) {
+    forEachRange(rangeId -> {
+      SettleNamespaceRequest settle =
+          SettleNamespaceRequest.newBuilder().setRangeId(rangeId).setNamespace(stored).build();
+      owners.call(rangeId, stub -> stub.settleNamespace(settle));
+    });
   }
 }

@@ -1,10 +1,13 @@
 package org.tallyring.shardserver.correction;
 
+import static org.tallyring.access.Blocking.await;
+
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -23,7 +26,7 @@ import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.RangeOwners;
 
-/** Journals corrections in the ranges that this shard owns. */
+/** Journals corrections in the ranges that this shard owns. Blocks. */
 public final class RangeCorrections {
 
   private final ShardRanges ranges;
@@ -37,7 +40,7 @@ public final class RangeCorrections {
   }
 
   /** Journals and applies one range's part of a deletion. */
-  public CompletableFuture<DeleteRangeKeysResponse> delete(DeleteRangeKeysRequest request) {
+  public DeleteRangeKeysResponse delete(DeleteRangeKeysRequest request) {
     int rangeId = request.getRangeId();
     RangeHandle range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
     DeleteKeysRequest named =
@@ -54,53 +57,48 @@ public final class RangeCorrections {
     // A deletion reads no file, so only a query counts the heavy hitters that are on disk.
     CompletableFuture<@Nullable KeyMatches> found =
         range.read(engine -> engine.reads().matches(keys));
-    CompletableFuture<@Nullable KeyMatches> result =
-        named.getDryRun()
-            ? found
-            : found
-                .exceptionally(unreadable -> null)
-                .thenCompose(before ->
-                    range.append(
-                        entry,
-                        engine ->
-                            before != null && before.count() > engine.lastDeleted().count()
-                                ? before
-                                : engine.lastDeleted()));
-    return result.thenApply(matches -> {
-      if (matches == null) {
-        throw RangeOwners.unavailable(rangeId);
-      }
-      return DeleteRangeKeysResponse.newBuilder()
-          .setDeleted(
-              DeleteKeysResponse.newBuilder()
-                  .setKeys(matches.count())
-                  .addAllExamples(matches.examples()))
-          .build();
-    });
+    KeyMatches matches =
+        RangeOwners.served(rangeId, named.getDryRun() ? await(found) : delete(range, entry, found));
+    return DeleteRangeKeysResponse.newBuilder()
+        .setDeleted(
+            DeleteKeysResponse.newBuilder()
+                .setKeys(matches.count())
+                .addAllExamples(matches.examples()))
+        .build();
+  }
+
+  /** Deletes the keys even if their history is unreadable. */
+  private static @Nullable KeyMatches delete(
+      RangeHandle range, JournalEntry entry, CompletableFuture<@Nullable KeyMatches> found) {
+    KeyMatches before = Blocking.<@Nullable KeyMatches>awaitOr(found, Blocking.FOREVER, null);
+    return await(
+        range.append(
+            entry,
+            engine ->
+                before != null && before.count() > engine.lastDeleted().count()
+                    ? before
+                    : engine.lastDeleted()));
   }
 
   /** Journals and applies updates of attributes. */
-  public CompletableFuture<SetAttributesResponse> setAttributes(SetRangeAttributesRequest request) {
+  public SetAttributesResponse setAttributes(SetRangeAttributesRequest request) {
     int rangeId = request.getRangeId();
     RangeHandle range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
     AttributeWrites.checkPart(request, ranges.rangeCount());
-    return range
-        .setAttributes(request)
-        .thenApply(response -> RangeOwners.served(rangeId, response));
+    return RangeOwners.served(rangeId, await(range.setAttributes(request)));
   }
 
   /** Journals and applies one range's part of the reset of a source. */
-  public CompletableFuture<ResetRangeSourceResponse> reset(ResetRangeSourceRequest request) {
+  public ResetRangeSourceResponse reset(ResetRangeSourceRequest request) {
     int rangeId = request.getRangeId();
     RangeHandle range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
     JournalEntry entry = JournalEntry.newBuilder().setSourceReset(request.getReset()).build();
     Function<RangeEngine, List<CountedRows>> positions =
         engine -> engine.reads().countedRows(request.getReset());
-    CompletableFuture<@Nullable List<CountedRows>> result =
-        request.getDryRun() ? range.read(positions) : range.append(entry, positions);
-    return result.thenApply(remaining ->
-        ResetRangeSourceResponse.newBuilder()
-            .addAllPositions(RangeOwners.served(rangeId, remaining))
-            .build());
+    List<CountedRows> remaining =
+        await(request.getDryRun() ? range.read(positions) : range.append(entry, positions));
+    return ResetRangeSourceResponse.newBuilder()
+        .addAllPositions(RangeOwners.served(rangeId, remaining))
+        .build();
   }
 }

@@ -15,7 +15,8 @@ import org.tallyring.shardserver.loop.Loop;
 
 /**
  * Selects the executor for each call. Those whose policy allows it stay on the transport's event
- * loops. All other calls may sort, copy or serialize a lot, and run on a separate pool.
+ * loops. All other calls may sort, copy or serialize a lot, and run on a separate pool. It only
+ * decodes the request of a cold call, whose handler gets a virtual thread.
  *
  * <p>A shard without heartbeats also does a range's small tasks on the event loop, because a thread
  * switch costs more than the work. In a cluster, that work would make a busy shard look dead.

@@ -12,33 +12,26 @@ import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.GetSeriesResponse;
-import org.tallyring.proto.v1.GetSourcePositionsRequest;
-import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.proto.v1.SetAttributesRequest;
-import org.tallyring.proto.v1.SetAttributesResponse;
 import org.tallyring.shardserver.admission.Sender;
-import org.tallyring.shardserver.correction.AttributeWrites;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.shardserver.read.SeriesReader;
-import org.tallyring.shardserver.read.SourcePositionsReader;
 import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.RecordStreamHandler;
 import org.tallyring.shardserver.write.WriteQueue;
 
-/** CounterService on a shard; served through {@link CounterBinding}. */
+/** The hot methods of CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {
 
   private final WriteQueue writes;
   private final BatchRouter router;
   private final CountsReader counts;
   private final SeriesReader series;
-  private final SourcePositionsReader positions;
-  private final AttributeWrites attributes;
+
   private final Executor executor;
 
   /**
@@ -51,15 +44,12 @@ final class CounterEndpoint extends CounterServiceImplBase {
       BatchRouter router,
       CountsReader counts,
       SeriesReader series,
-      SourcePositionsReader positions,
-      AttributeWrites attributes,
       Executor executor) {
     this.writes = writes;
     this.router = router;
     this.counts = counts;
     this.series = series;
-    this.positions = positions;
-    this.attributes = attributes;
+
     this.executor = executor;
   }
 
@@ -73,12 +63,6 @@ final class CounterEndpoint extends CounterServiceImplBase {
   /** Serves {@link #recordStream} without decoding the batches; see {@link CounterBinding}. */
   StreamObserver<EncodedStreamRequest> receiveStream(StreamObserver<RecordStreamResponse> call) {
     return new RecordStreamHandler(router, (ServerCallStreamObserver<RecordStreamResponse>) call);
-  }
-
-  @Override
-  public void setAttributes(
-      SetAttributesRequest request, StreamObserver<SetAttributesResponse> call) {
-    Calls.respond(call, attributes.set(request));
   }
 
   @Override
@@ -96,11 +80,5 @@ final class CounterEndpoint extends CounterServiceImplBase {
   @Override
   public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> call) {
     Calls.respond(call, series.series(request));
-  }
-
-  @Override
-  public void getSourcePositions(
-      GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> call) {
-    Calls.respond(call, positions.positions(request));
   }
 }

@@ -2,15 +2,14 @@ package org.tallyring.shardserver.grpc;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
-import io.grpc.MethodDescriptor;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.access.AuditInterceptor;
+import org.tallyring.access.Blocking;
 import org.tallyring.access.MethodPolicy;
 import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.error.Errors;
@@ -26,34 +25,30 @@ import org.tallyring.shardserver.write.WriteQueue;
  * aggregator has authorized and admitted the requests. Thread-safe.
  */
 final class DirectCalls {
-  private final Executor executor;
-  private final ScheduledExecutorService scheduler;
-  private final @Nullable AuditInterceptor audit;
+  private DirectCalls() {}
 
   /**
-   * Prepares the admin calls.
-   *
-   * @param executor runs their handlers
-   * @param audit null if audit logging is disabled
+   * As over gRPC, the handler and its calls to peers end at the deadline, or when the caller
+   * leaves.
    */
-  DirectCalls(
-      Executor executor, ScheduledExecutorService scheduler, @Nullable AuditInterceptor audit) {
-    this.executor = executor;
-    this.scheduler = scheduler;
-    this.audit = audit;
-  }
+  static <Q, R> Handler<Q, R> cold(Function<Q, R> handler, ScheduledExecutorService timer) {
+    return new Handler<>() {
+      @Override
+      public CompletableFuture<R> start(Q request, Deadline deadline, BooleanSupplier cancelled) {
+        try { // A fork keeps the current call, which the audit log names.
+          Context.CancellableContext context =
+              Context.current().fork().withDeadline(deadline, timer);
+          return Blocking.start(context, () -> handler.apply(request));
+        } catch (RejectedExecutionException stopping) {
+          throw Calls.toStatus(stopping);
+        }
+      }
 
-  /** As in gRPC, the calls that the handler makes to peers end with it, and at its deadline. */
-  <Q, R> Handler<Q, R> admin(
-      MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
-    Handler<Q, R> started =
-        internal((request, deadline, cancelled) -> {
-          Context.CancellableContext context = Context.ROOT.withDeadline(deadline, scheduler);
-          return CompletableFuture.completedFuture(request)
-              .thenComposeAsync(handler, context.fixedContextExecutor(executor))
-              .whenComplete((response, failure) -> context.close());
-        });
-    return audit == null ? started : audit.around(method, started);
+      @Override
+      public void abandon(CompletableFuture<R> response) {
+        response.cancel(false);
+      }
+    };
   }
 
   static Handler<RecordRequest, RecordResponse> write(WriteQueue writes) {
@@ -83,12 +78,7 @@ final class DirectCalls {
         CompletableFuture.completedFuture(request)
             .thenCompose(same -> handler.start(request, deadline, cancelled))
             .exceptionally(failure -> {
-              throw Errors.unwrap(failure) instanceof RejectedExecutionException
-                  ? Errors.of(
-                      Status.Code.UNAVAILABLE,
-                      ErrorReason.ERROR_REASON_NOT_READY,
-                      "the shard is shutting down. Retry")
-                  : Calls.toStatus(failure);
+              throw Calls.toStatus(failure);
             });
   }
 }

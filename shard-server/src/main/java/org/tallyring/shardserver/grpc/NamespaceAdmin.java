@@ -1,24 +1,28 @@
 package org.tallyring.shardserver.grpc;
 
 import static java.util.Objects.requireNonNull;
+import static org.tallyring.access.Blocking.await;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.CheckRuleRequest;
+import org.tallyring.proto.internal.v1.CheckRuleResponse;
+import org.tallyring.proto.internal.v1.PauseWebhookResponse;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
-import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.correction.AttributeWrites;
 import org.tallyring.shardserver.correction.Corrections;
+import org.tallyring.shardserver.correction.RangeCorrections;
 import org.tallyring.shardserver.namespace.AttributeChecks;
 import org.tallyring.shardserver.namespace.DefinitionEdits;
 import org.tallyring.shardserver.namespace.FullMetricSwaps;
@@ -27,29 +31,28 @@ import org.tallyring.shardserver.namespace.NamespaceEditor;
 import org.tallyring.shardserver.namespace.NamespaceListing;
 import org.tallyring.shardserver.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.namespace.WebhookEditor;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.shardserver.read.MetricStatsReader;
+import org.tallyring.shardserver.read.SourcePositionsReader;
 import org.tallyring.shardserver.rule.OpenIncidents;
 import org.tallyring.shardserver.rule.RuleMonitor;
 
-/** Serves the admin methods that read, define and correct namespaces. */
+/** Has the rows of the methods that read, define and correct namespaces. */
 final class NamespaceAdmin {
 
   private static final long FIRST_CHECK_SECONDS = 3;
 
-  private final AdminEndpoint admin;
+  private final ColdMethods methods;
   private final ShardRouting routing;
   private final NamespaceEditor editor;
   private final Corrections corrections;
-  private final ExecutorService blocking;
+  private final OwnerCalls owners;
 
-  NamespaceAdmin(
-      AdminEndpoint admin, ShardRouting routing, OwnerCalls owners, ExecutorService blocking) {
-    this.admin = admin;
+  NamespaceAdmin(ColdMethods methods, ShardRouting routing, OwnerCalls owners) {
+    this.methods = methods;
     this.routing = routing;
-    this.blocking = blocking;
+    this.owners = owners;
     editor =
         new NamespaceEditor(
             routing.coordination.namespaces(), () -> routing.watch.view().namespaces().size());
@@ -63,54 +66,98 @@ final class NamespaceAdmin {
                     routing.shard.table().rangeCount(),
                     routing.shard.environment().memory().limitBytes())
                 ::request);
-    corrections = new Corrections(routing.shard.table(), routing.namespaces, owners, blocking);
+    corrections = new Corrections(routing.shard.table(), routing.namespaces, owners);
   }
 
-  void bind() {
+  void addRows(RuleMonitor rules) {
+    addReads();
+    addDefinitionChanges();
+    addCorrections();
+    addAlerts(rules);
+  }
+
+  private void addReads() {
     NamespaceDirectory namespaces = routing.namespaces;
-    ClusterWatch watch = routing.watch;
     returningDefinition(
         AdminServiceGrpc.getGetNamespaceMethod(),
         request -> namespaces.findLatest(request.getName()));
-    admin.unary(
-        AdminServiceGrpc.getListNamespacesMethod(),
-        request ->
-            namespaces
-                .latest(request.getRequireLatest())
-                .thenApplyAsync(all -> NamespaceListing.of(all, request), blocking));
+    methods
+        .row(AdminServiceGrpc.getListNamespacesMethod())
+        .here(
+            request -> NamespaceListing.of(namespaces.latest(request.getRequireLatest()), request));
     var usage =
         new NamespaceUsageReader(
-            routing.shard.id(), watch, namespaces, routing.ranges, routing.peers);
-    admin.unary(
-        AdminServiceGrpc.getGetNamespaceUseMethod(), request -> usage.of(request.getNamespace()));
+            routing.shard.id(), routing.watch, namespaces, routing.ranges, routing.peers);
+    methods.row(AdminServiceGrpc.getGetNamespaceUseMethod()).here(usage::read);
+    methods.row(RangeServiceGrpc.getTellUseMethod()).here(usage::serve);
     var stats = new MetricStatsReader(routing.fanOut, namespaces);
-    admin.unary(AdminServiceGrpc.getGetMetricStatsMethod(), stats::stats);
-
-    bindDefinitionChanges();
-    admin.guarded(AdminServiceGrpc.getDeleteKeysMethod(), corrections::deleteKeys);
-    admin.guarded(AdminServiceGrpc.getDeleteMetricKeysMethod(), corrections::deleteMetricKeys);
-    admin.guarded(AdminServiceGrpc.getResetUndoneSourceMethod(), corrections::reset);
-    admin.unary(AdminServiceGrpc.getRecordRecoveredMethod(), routing.router::recover);
-
-    var webhooks =
-        new WebhookEditor(editor, namespaces, routing.coordination.deliveries(), routing.clock());
-    admin.unary(AdminServiceGrpc.getSetWebhookMethod(), webhooks::set);
-    admin.unary(
-        AdminServiceGrpc.getDeleteWebhookMethod(),
-        request -> webhooks.delete(request.getNamespace(), request.getName()));
-    admin.unary(AdminServiceGrpc.getListWebhooksMethod(), webhooks::list);
-    admin.guarded(
-        AdminServiceGrpc.getTestWebhookMethod(),
-        request -> webhooks.test(request, routing.webhooks()));
-    admin.unary(
-        AdminServiceGrpc.getListIncidentsMethod(),
-        request ->
-            namespaces
-                .find(request.getNamespace(), List.of())
-                .thenCompose(found -> OpenIncidents.ofCluster(found, watch.view(), routing.peers)));
+    methods.row(AdminServiceGrpc.getGetMetricStatsMethod()).atEach(stats::part, stats::merge);
+    var positions = new SourcePositionsReader(routing.fanOut, namespaces);
+    methods
+        .row(CounterServiceGrpc.getGetSourcePositionsMethod())
+        .atEach(positions::part, positions::merge);
   }
 
-  private void bindDefinitionChanges() {
+  private void addCorrections() {
+    methods.row(AdminServiceGrpc.getDeleteKeysMethod()).withSession().here(corrections::deleteKeys);
+    methods
+        .row(AdminServiceGrpc.getDeleteMetricKeysMethod())
+        .withSession()
+        .here(corrections::deleteMetricKeys);
+    methods
+        .row(AdminServiceGrpc.getResetUndoneSourceMethod())
+        .withSession()
+        .here(corrections::reset);
+    methods
+        .row(AdminServiceGrpc.getRecordRecoveredMethod())
+        .here(request -> await(routing.router.recover(request)));
+    var attributes =
+        new AttributeWrites(routing.shard.table(), routing.namespaces, routing.watch, owners);
+    methods.row(CounterServiceGrpc.getSetAttributesMethod()).here(attributes::set);
+
+    var ofRange = new RangeCorrections(routing.ranges, routing.owners, routing.clock());
+    methods.row(RangeServiceGrpc.getDeleteRangeKeysMethod()).here(ofRange::delete);
+    methods.row(RangeServiceGrpc.getSetRangeAttributesMethod()).here(ofRange::setAttributes);
+    methods.row(RangeServiceGrpc.getResetRangeSourceMethod()).here(ofRange::reset);
+  }
+
+  private void addAlerts(RuleMonitor rules) {
+    var webhooks =
+        new WebhookEditor(
+            editor, routing.namespaces, routing.coordination.deliveries(), routing.clock());
+    methods.row(AdminServiceGrpc.getSetWebhookMethod()).here(webhooks::set);
+    methods.row(AdminServiceGrpc.getDeleteWebhookMethod()).here(webhooks::delete);
+    methods.row(AdminServiceGrpc.getListWebhooksMethod()).here(webhooks::list);
+    methods
+        .row(AdminServiceGrpc.getTestWebhookMethod())
+        .withSession()
+        .here(request -> webhooks.test(request, routing.webhooks()));
+    methods
+        .row(AdminServiceGrpc.getListIncidentsMethod())
+        .here(request ->
+            OpenIncidents.ofCluster(
+                await(routing.namespaces.find(request.getNamespace(), List.of())),
+                routing.watch.view(),
+                routing.peers));
+
+    methods
+        .row(RangeServiceGrpc.getListRangeIncidentsMethod())
+        .here(request -> OpenIncidents.ofRanges(request, routing.ranges));
+    methods
+        .row(RangeServiceGrpc.getCheckRuleMethod())
+        .here(request -> {
+          await(rules.checkNow(request.getNamespace(), request.getRule()));
+          return CheckRuleResponse.getDefaultInstance();
+        });
+    methods
+        .row(RangeServiceGrpc.getPauseWebhookMethod())
+        .here(request -> {
+          routing.webhooks().pause(request);
+          return PauseWebhookResponse.getDefaultInstance();
+        });
+  }
+
+  private void addDefinitionChanges() {
     returningDefinition(
         AdminServiceGrpc.getCreateNamespaceMethod(),
         request -> {
@@ -118,12 +165,12 @@ final class NamespaceAdmin {
               request.getNamespace().getAttributesList(), routing.watch.view());
           return editor.create(request.getNamespace());
         });
-    admin.unary(
-        AdminServiceGrpc.getDeleteNamespaceMethod(),
-        request ->
-            editor
-                .delete(request.getName())
-                .thenApply(deleted -> DeleteNamespaceResponse.getDefaultInstance()));
+    methods
+        .row(AdminServiceGrpc.getDeleteNamespaceMethod())
+        .here(request -> {
+          editor.delete(request.getName());
+          return DeleteNamespaceResponse.getDefaultInstance();
+        });
     returningDefinition(
         AdminServiceGrpc.getUpdateNamespaceMethod(),
         request -> {
@@ -159,43 +206,43 @@ final class NamespaceAdmin {
                     DefinitionEdits.addLabel(stored, request.getMetric(), request.getLabel())));
     returningDefinition(
         AdminServiceGrpc.getSetThresholdMethod(),
-        request ->
-            editor
-                .setRule(request.getNamespace(), request.getRule())
-                .thenCompose(stored -> checkFirst(stored, request.getRule())));
+        request -> {
+          NamespaceDefinition stored = editor.setRule(request.getNamespace(), request.getRule());
+          if (request.getRule().getTotal()) {
+            awaitFirstCheck(stored, request.getRule());
+          }
+          return stored;
+        });
     returningDefinition(
         AdminServiceGrpc.getDeleteThresholdMethod(),
         request -> editor.deleteRule(request.getNamespace(), request.getName()));
   }
 
   /** Waits a little for a rule on a total to note the windows that were high before it was set. */
-  private CompletableFuture<NamespaceDefinition> checkFirst(
-      NamespaceDefinition stored, ThresholdRule rule) {
+  private void awaitFirstCheck(NamespaceDefinition stored, ThresholdRule rule) {
     CheckRuleRequest request =
         CheckRuleRequest.newBuilder().setNamespace(stored).setRule(rule.getName()).build();
-    return RangeOwners.serving(
+    RangeOwners.serving(
             routing.watch.view(), RuleMonitor.rangeOf(stored, rule, routing.ranges.rangeCount()))
-        .filter(owner -> rule.getTotal())
         .map(owner ->
-            Calls.toFuture(
-                    routing
-                        .peers
-                        .ranges(owner.getAddress())
-                        .withDeadlineAfter(FIRST_CHECK_SECONDS, TimeUnit.SECONDS)
-                        .checkRule(request))
-                .handle((done, failure) -> stored))
-        .orElseGet(() -> CompletableFuture.completedFuture(stored));
+            routing.peers.call(
+                owner, RangeServiceGrpc.getCheckRuleMethod(), request, FIRST_CHECK_SECONDS))
+        .ifPresent(check ->
+            Blocking.awaitOr(check, Blocking.FOREVER, CheckRuleResponse.getDefaultInstance()));
   }
 
-  private CompletableFuture<NamespaceDefinition> edit(
+  private NamespaceDefinition edit(
       String namespace, boolean dryRun, UnaryOperator<NamespaceDefinition> edit) {
-    CompletableFuture<NamespaceDefinition> edited = editor.edit(namespace, dryRun, edit);
-    return dryRun ? edited : edited.thenCompose(corrections::rollOut);
+    NamespaceDefinition edited = editor.edit(namespace, dryRun, edit);
+    if (!dryRun) {
+      corrections.rollOut(edited);
+    }
+    return edited;
   }
 
-  /** Binds a unary method whose response has only a definition, in the field {@code namespace}. */
-  private <Q, R extends Message> void returningDefinition(
-      MethodDescriptor<Q, R> method, Function<Q, CompletableFuture<NamespaceDefinition>> handler) {
+  /** Adds a unary method whose response has only a definition, in the field {@code namespace}. */
+  private <Q extends Message, R extends Message> void returningDefinition(
+      MethodDescriptor<Q, R> method, Function<Q, NamespaceDefinition> handler) {
     var responses = (PrototypeMarshaller<R>) method.getResponseMarshaller();
     R empty = requireNonNull(responses.getMessagePrototype());
     FieldDescriptor field =
@@ -203,6 +250,6 @@ final class NamespaceAdmin {
     Function<NamespaceDefinition, R> response =
         stored ->
             responses.getMessageClass().cast(empty.toBuilder().setField(field, stored).build());
-    admin.unary(method, request -> handler.apply(request).thenApply(response));
+    methods.row(method).here(handler.andThen(response));
   }
 }

@@ -8,23 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
-import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
-import org.tallyring.proto.internal.v1.CheckRuleRequest;
-import org.tallyring.proto.internal.v1.CheckRuleResponse;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
-import org.tallyring.proto.internal.v1.CutNamespaceRequest;
-import org.tallyring.proto.internal.v1.CutNamespaceResponse;
-import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
-import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.HandOffRangeResponse;
-import org.tallyring.proto.internal.v1.ListRangeIncidentsRequest;
-import org.tallyring.proto.internal.v1.ListRangeIncidentsResponse;
-import org.tallyring.proto.internal.v1.PauseWebhookRequest;
-import org.tallyring.proto.internal.v1.PauseWebhookResponse;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
 import org.tallyring.proto.internal.v1.QueryCountsResponse;
 import org.tallyring.proto.internal.v1.QuerySeriesRequest;
@@ -32,29 +19,15 @@ import org.tallyring.proto.internal.v1.QuerySeriesResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceImplBase;
 import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
-import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
-import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
-import org.tallyring.proto.internal.v1.SetRangeAttributesRequest;
-import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
-import org.tallyring.proto.internal.v1.SettleNamespaceResponse;
-import org.tallyring.proto.internal.v1.StageNamespaceRequest;
-import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
-import org.tallyring.proto.internal.v1.TellUseRequest;
-import org.tallyring.proto.internal.v1.TellUseResponse;
 import org.tallyring.proto.internal.v1.WatchRangeEventsRequest;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
-import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.SetAttributesResponse;
-import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.correction.RangeCorrections;
 import org.tallyring.shardserver.event.EventFilter;
 import org.tallyring.shardserver.event.RangeEventFeed;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.term.EventSource;
 import org.tallyring.shardserver.peer.Calls;
@@ -62,14 +35,14 @@ import org.tallyring.shardserver.peer.HandOffCalls;
 import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.shardserver.read.RangeRankings;
 import org.tallyring.shardserver.read.SeriesReader;
-import org.tallyring.shardserver.rule.OpenIncidents;
-import org.tallyring.shardserver.rule.RuleMonitor;
-import org.tallyring.shardserver.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.view.RangeScans;
 import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.ForwardedBatches;
 
-/** Serves RangeService: requests from aggregators and other shards for the local ranges. */
+/**
+ * Serves the hot methods of RangeService: requests from aggregators and other shards for the local
+ * ranges.
+ */
 final class RangeEndpoint extends RangeServiceImplBase {
 
   private final ShardRanges ranges;
@@ -80,10 +53,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
-  private final RangeSnapshots snapshots;
-  private final RangeCorrections corrections;
-  private final RuleMonitor rules;
-  private final WebhookGateway webhooks;
   private final ShardClock clock;
   private final BooleanSupplier coordinated;
   private final Executor executor;
@@ -98,10 +67,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
       RangeScans scans,
       BatchRouter router,
       NamespaceDirectory namespaces,
-      RangeSnapshots snapshots,
-      RangeCorrections corrections,
-      RuleMonitor rules,
-      WebhookGateway webhooks,
       ShardClock clock,
       BooleanSupplier coordinated,
       Executor executor) {
@@ -113,10 +78,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
     this.router = router;
     this.namespaces = namespaces;
-    this.snapshots = snapshots;
-    this.corrections = corrections;
-    this.rules = rules;
-    this.webhooks = webhooks;
     this.clock = clock;
     this.coordinated = coordinated;
     this.executor = executor;
@@ -140,85 +101,6 @@ final class RangeEndpoint extends RangeServiceImplBase {
             .setLacksCoordination(!coordinated.getAsBoolean())
             .setPadding(request.getPadding())
             .build());
-    call.onCompleted();
-  }
-
-  @Override
-  public void tellUse(TellUseRequest request, StreamObserver<TellUseResponse> call) {
-    if (!request.hasSince() && request.getNamespaceUidsCount() != 1) {
-      throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_SIZE,
-          "namespace_uids",
-          request.getNamespaceUidsCount(),
-          "1");
-    }
-    Calls.respond(
-        call,
-        request.hasSince()
-            ? CompletableFuture.completedFuture(ranges.quotas().exchange(request))
-            : NamespaceUsageReader.here(ranges, request.getNamespaceUids(0)));
-  }
-
-  @Override
-  public void cutNamespace(CutNamespaceRequest request, StreamObserver<CutNamespaceResponse> call) {
-    Calls.respond(call, snapshots.cut(request));
-  }
-
-  @Override
-  public void announceSnapshot(
-      AnnounceSnapshotRequest request, StreamObserver<AnnounceSnapshotResponse> call) {
-    Calls.respond(call, snapshots.announce(request));
-  }
-
-  @Override
-  public void stageNamespace(
-      StageNamespaceRequest request, StreamObserver<StageNamespaceResponse> call) {
-    Calls.respond(call, snapshots.stage(request));
-  }
-
-  @Override
-  public void settleNamespace(
-      SettleNamespaceRequest request, StreamObserver<SettleNamespaceResponse> call) {
-    Calls.respond(call, snapshots.settle(request));
-  }
-
-  @Override
-  public void deleteRangeKeys(
-      DeleteRangeKeysRequest request, StreamObserver<DeleteRangeKeysResponse> call) {
-    Calls.respond(call, corrections.delete(request));
-  }
-
-  @Override
-  public void setRangeAttributes(
-      SetRangeAttributesRequest request, StreamObserver<SetAttributesResponse> call) {
-    Calls.respond(call, corrections.setAttributes(request));
-  }
-
-  @Override
-  public void resetRangeSource(
-      ResetRangeSourceRequest request, StreamObserver<ResetRangeSourceResponse> call) {
-    Calls.respond(call, corrections.reset(request));
-  }
-
-  @Override
-  public void checkRule(CheckRuleRequest request, StreamObserver<CheckRuleResponse> call) {
-    Calls.respond(
-        call,
-        rules
-            .checkNow(request.getNamespace(), request.getRule())
-            .thenApply(done -> CheckRuleResponse.getDefaultInstance()));
-  }
-
-  @Override
-  public void listRangeIncidents(
-      ListRangeIncidentsRequest request, StreamObserver<ListRangeIncidentsResponse> call) {
-    Calls.respond(call, OpenIncidents.ofRanges(request, ranges));
-  }
-
-  @Override
-  public void pauseWebhook(PauseWebhookRequest request, StreamObserver<PauseWebhookResponse> call) {
-    webhooks.pause(request);
-    call.onNext(PauseWebhookResponse.getDefaultInstance());
     call.onCompleted();
   }
 

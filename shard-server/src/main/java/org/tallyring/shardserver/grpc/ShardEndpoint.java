@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.access.Blocking;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.shardserver.peer.ClusterHeader;
@@ -44,6 +45,7 @@ public final class ShardEndpoint implements AutoCloseable {
     connections = new ConnectionLimiter(limits.maxConnections());
     ConnectionLimiter.THREADS.forEach(services.admission::watch);
     services.admission.watch(callThreads.others());
+    services.admission.watch(Blocking.THREADS);
     // grpc-java's transport-neutral builder takes only a port and would bind every address.
     server =
         services

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.PauseWebhookRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -70,6 +71,11 @@ public final class ShardRouting {
   /** See {@link NamespaceDirectory#find}. */
   public CompletableFuture<NamespaceDefinition> findNamespace(String name) {
     return namespaces.find(name, List.of());
+  }
+
+  /** Routes a request to the shard that serves its range. */
+  <Q> ColdMethods.Owner<Q> ownerOf(ToIntFunction<Q> rangeOf) {
+    return request -> owners.forwardTo(rangeOf.applyAsInt(request), ranges);
   }
 
   /** Sends this shard's webhook messages. */

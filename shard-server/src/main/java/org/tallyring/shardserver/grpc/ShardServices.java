@@ -1,20 +1,19 @@
 package org.tallyring.shardserver.grpc;
 
-import io.grpc.BindableService;
 import io.grpc.ServerBuilder;
-import io.grpc.ServerInterceptors;
+import io.grpc.ServiceDescriptor;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.access.AuditInterceptor;
+import java.util.stream.Stream;
+import org.tallyring.access.AuditLog;
 import org.tallyring.access.CarriedReads;
 import org.tallyring.access.Gate;
 import org.tallyring.access.GrpcJavaCodec;
@@ -36,12 +35,11 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.SessionState;
-import org.tallyring.shardserver.correction.AttributeWrites;
-import org.tallyring.shardserver.correction.RangeCorrections;
 import org.tallyring.shardserver.event.EventWatches;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
@@ -52,11 +50,9 @@ import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.shardserver.read.RangeRankings;
 import org.tallyring.shardserver.read.SeriesReader;
-import org.tallyring.shardserver.read.SourcePositionsReader;
 import org.tallyring.shardserver.rule.RuleMonitor;
 import org.tallyring.shardserver.snapshot.AbandonedSnapshots;
 import org.tallyring.shardserver.snapshot.NamedSnapshots;
-import org.tallyring.shardserver.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.view.RangeScans;
 import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.RowRecorder;
@@ -76,17 +72,15 @@ public final class ShardServices implements LocalShard, AutoCloseable {
   private final RuleMonitor rules;
   private final EventWatches events;
 
-  /** Runs blocking admin calls and their parallel tasks, one thread each. */
-  private final ExecutorService snapshotCalls;
+  private final OwnerCalls owners;
+  private final AbandonedSnapshots abandonedSnapshots;
+  private final MethodTable methods = new MethodTable(ShardServices::queues);
 
-  private final List<BindableService> services;
+  /** The services that report the shard's health. */
+  private final List<String> serviceNames;
 
   final AdmissionControl admission;
-
   private final GrpcJavaCodec codec;
-
-  /** Null if audit logging is disabled. */
-  private final @Nullable AuditInterceptor audit;
 
   /**
    * Creates the services.
@@ -129,11 +123,11 @@ public final class ShardServices implements LocalShard, AutoCloseable {
             routing.peers::rangeStreams,
             routing.scheduler,
             ranges.quotas());
-    snapshotCalls =
-        Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-snapshot-call"));
+
     NamedSnapshots snapshots =
         new NamedSnapshots(routing.coordination.snapshots(), archive, shardId, watch);
-    new AbandonedSnapshots(snapshots, shardId, watch, snapshotCalls).start();
+    abandonedSnapshots = new AbandonedSnapshots(snapshots, shardId, watch);
+    abandonedSnapshots.start();
 
     scans = new RangeScans(shardId, table, ranges, clock, admission::scansAreBehind);
     var scanEndpoint = new ScanEndpoint(scans, namespaces);
@@ -153,29 +147,21 @@ public final class ShardServices implements LocalShard, AutoCloseable {
             scans,
             router,
             namespaces,
-            new RangeSnapshots(ranges, routing.owners, snapshots),
-            new RangeCorrections(ranges, routing.owners, clock),
-            rules,
-            routing.webhooks(),
             clock,
             routing.coordination::isResponsive,
             routing.scheduler);
-    audit =
+    AuditLog audit =
         security.audit() == null
             ? null
-            : new AuditInterceptor(
+            : new AuditLog(
                 name -> Optional.ofNullable(watch.view().namespaces().get(name)),
                 clock,
                 security.audit());
-    var admin =
-        new AdminEndpoint(
-            routing.coordination::sessionState,
-            new DirectCalls(executor, routing.scheduler, audit));
-    var owners = new OwnerCalls(watch, routing.peers, snapshotCalls);
-    new NamespaceAdmin(admin, routing, owners, snapshotCalls).bind();
-    SnapshotAdmin.bind(admin, routing, snapshots, owners, snapshotCalls);
-    clusterAdmin.bind(admin, routing, snapshotCalls);
-    admin.observed(AdminServiceGrpc.getWatchEventsMethod(), events::begin);
+    var cold = new ColdMethods(routing, audit);
+    owners = new OwnerCalls(watch, routing.peers);
+    new NamespaceAdmin(cold, routing, owners).addRows(rules);
+    SnapshotAdmin.addTo(cold, routing, snapshots, owners);
+    clusterAdmin.addTo(cold, routing);
 
     String clusterId = watch.view().config().getId();
     Scheduler roundWriter = CallThreads.direct(routing.scheduler);
@@ -193,16 +179,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
             timeouts,
             admission::rangesAreBehind);
     var writes = new WriteQueue(rows::record, calls.limit(), executor, timeouts);
-    var positions = new SourcePositionsReader(routing.fanOut, namespaces);
-    var counter =
-        new CounterEndpoint(
-            writes,
-            router,
-            counts,
-            series,
-            positions,
-            new AttributeWrites(table, namespaces, watch, owners, snapshotCalls),
-            executor);
+    var counter = new CounterEndpoint(writes, router, counts, series, executor);
     DirectMethods reads =
         DirectMethods.NONE
             .with(CounterServiceGrpc.getGetCountsMethod(), DirectCalls.lookup(counter::counts))
@@ -213,23 +190,29 @@ public final class ShardServices implements LocalShard, AutoCloseable {
                     (request, deadline, cancelled) -> scanEndpoint.run(request, cancelled)));
     directMethods =
         reads
-            .with(admin.directMethods())
+            .with(cold.directMethods())
             .with(CounterServiceGrpc.getRecordMethod(), DirectCalls.write(writes))
-            .with(
-                CounterServiceGrpc.getGetSourcePositionsMethod(),
-                DirectCalls.lookup(positions::positions))
             .with(
                 RangeServiceGrpc.getCollectTopKMethod(),
                 DirectCalls.internal(
                     (request, deadline, cancelled) -> rangeEndpoint.collectTopK(request)));
-    services =
-        List.of(
+    Stream.of(
             new CounterBinding(counter),
             new ReadRoundService(reads, CarriedReads::authorize, () -> roundWriter),
             rangeEndpoint,
             scanEndpoint,
-            admin,
-            topology);
+            topology)
+        .forEach(service -> methods.add(service.bindService()));
+    methods.declare(AdminServiceGrpc.getServiceDescriptor());
+    methods.addStream(
+        AdminServiceGrpc.getWatchEventsMethod(),
+        ServerCalls.asyncServerStreamingCall((request, call) ->
+            events.begin(request, (ServerCallStreamObserver<WatchEventsResponse>) call)));
+    cold.addTo(methods);
+    serviceNames = methods.services().stream().map(ServiceDescriptor::getName).toList();
+    methods
+        .add(health.getHealthService().bindService())
+        .add(ProtoReflectionServiceV1.newInstance().bindService());
     new QuotaPoller(shardId, watch, ranges.quotas(), routing.peers).start(routing.scheduler);
     rules.start();
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);
@@ -262,15 +245,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
 
   /** Adds all services to a server builder, behind the gate. */
   <B extends ServerBuilder<B>> B addTo(B builder) {
-    MethodTable table =
-        new MethodTable(ShardServices::queues)
-            .add(health.getHealthService().bindService())
-            .add(ProtoReflectionServiceV1.newInstance().bindService());
-    for (BindableService service : services) {
-      table.add(
-          audit == null ? service.bindService() : ServerInterceptors.intercept(service, audit));
-    }
-    codec.addTo(builder, table);
+    codec.addTo(builder, methods);
     return builder;
   }
 
@@ -288,8 +263,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
   public void healthy(boolean serving) {
     ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
-    services.forEach(service ->
-        health.setStatus(service.bindService().getServiceDescriptor().getName(), status));
+    serviceNames.forEach(name -> health.setStatus(name, status));
   }
 
   /** Ends watches and forwarding streams, so that clients and peers fail over to another shard. */
@@ -303,7 +277,8 @@ public final class ShardServices implements LocalShard, AutoCloseable {
 
   @Override
   public void close() {
-    snapshotCalls.shutdownNow();
+    owners.close();
+    abandonedSnapshots.close();
     rules.close();
     scans.close();
   }

@@ -65,7 +65,8 @@ public final class Loop extends ThreadPoolExecutor {
    */
   public static void together(int bytes, Runnable burst) {
     DeferredWork turn = DeferredWork.current();
-    if (bytes > MAX_INLINE_BYTES || turn.isOpen()) {
+    // A virtual thread may lose its carrier for long, and the loop would wait for its lock.
+    if (bytes > MAX_INLINE_BYTES || turn.isOpen() || Thread.currentThread().isVirtual()) {
       together(burst);
       return;
     }

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
@@ -44,22 +45,22 @@ public final class FullMetricSwaps {
   public void request(NamespaceDefinition namespace, String metric, int keyBytes) {
     String name = namespace.getName() + "/" + metric;
     if (inProgress.add(name)) {
-      // A later revision may have higher limits.
-      var _ =
-          editor
-              .change(
-                  namespace.getName(),
-                  stored ->
-                      stored.getUid() == namespace.getUid()
-                              && stored.getRevision() == namespace.getRevision()
-                          ? swapped(stored, metric, keyBytes)
-                          : stored)
-              .whenComplete((stored, failure) -> {
-                inProgress.remove(name);
-                if (failure != null) {
-                  log.warn("Cannot swap {} to heavy_hitters: {}", name, failure.toString());
-                }
-              });
+      Blocking.THREADS.execute(() -> {
+        try {
+          // A later revision may have higher limits.
+          editor.change(
+              namespace.getName(),
+              stored ->
+                  stored.getUid() == namespace.getUid()
+                          && stored.getRevision() == namespace.getRevision()
+                      ? swapped(stored, metric, keyBytes)
+                      : stored);
+        } catch (RuntimeException failure) {
+          log.warn("Cannot swap {} to heavy_hitters: {}", name, failure.toString());
+        } finally {
+          inProgress.remove(name);
+        }
+      });
     }
   }
 

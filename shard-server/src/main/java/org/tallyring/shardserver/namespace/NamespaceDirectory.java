@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.namespace;
 
+import static org.tallyring.access.Blocking.await;
+
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -15,8 +17,8 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
@@ -60,30 +62,33 @@ public final class NamespaceDirectory {
     if (seen != null && metricsOf(seen).containsAll(metrics)) {
       return CompletableFuture.completedFuture(seen);
     }
-    return findStored(wanted).thenApply(Versioned::value);
+    return readStored(wanted);
   }
 
   /**
-   * Returns all definitions, with every change that was acknowledged before the call.
+   * Blocks for all definitions, with every change that was acknowledged before the call.
    *
    * @param required whether to fail if the store does not confirm that, and not return the view
    */
-  public CompletableFuture<NamespaceCatalog> latest(boolean required) {
-    return (required
-            ? Calls.mapStoreFailure(watch.confirmedView(REQUIRED_CONFIRM_TIMEOUT))
-            : watch.confirmedView(CONFIRM_TIMEOUT).exceptionally(unconfirmed -> watch.view()))
-        .thenApply(ClusterView::namespaces);
+  public NamespaceCatalog latest(boolean required) {
+    try {
+      return await(watch.confirmedView(required ? REQUIRED_CONFIRM_TIMEOUT : CONFIRM_TIMEOUT))
+          .namespaces();
+    } catch (CoordinationException unconfirmed) {
+      if (required) {
+        throw unconfirmed;
+      }
+      return watch.view().namespaces();
+    }
   }
 
-  /** Looks a name up in the {@link #latest} definitions; fails like {@link #find}. */
-  public CompletableFuture<NamespaceDefinition> findLatest(String name) {
-    String wanted = name.isEmpty() ? Namespaces.DEFAULT : name;
-    return latest(/* required= */ false)
-        .thenApply(all -> all.get(wanted))
-        .thenCompose(found ->
-            found == null
-                ? findStored(wanted).thenApply(Versioned::value)
-                : CompletableFuture.completedFuture(found));
+  /**
+   * Looks a name up in the {@link #latest} definitions. Blocks, and throws what {@link #find} does.
+   */
+  public NamespaceDefinition findLatest(String name) {
+    NamespaceDefinition found =
+        latest(/* required= */ false).get(name.isEmpty() ? Namespaces.DEFAULT : name);
+    return found == null ? findStored(name) : found;
   }
 
   /**
@@ -96,38 +101,40 @@ public final class NamespaceDirectory {
     if (expected.test(seen)) {
       return CompletableFuture.completedFuture(seen);
     }
-    return findStored(seen.getName())
+    return readStored(seen.getName())
         .thenApply(stored -> {
-          if (!expected.test(stored.value())) {
+          if (!expected.test(stored)) {
             throw Errors.of(
                 Code.ABORTED,
                 ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
                 "namespace " + seen.getName() + " was modified concurrently. Retry");
           }
-          return stored.value();
+          return stored;
         });
   }
 
-  /** Reads a definition from the store, bypassing the view; fails like {@link #find}. */
-  public CompletableFuture<Versioned<NamespaceDefinition>> findStored(String name) {
+  /** As {@link #findLatest}, but always reads the store. */
+  public NamespaceDefinition findStored(String name) {
+    return await(readStored(name.isEmpty() ? Namespaces.DEFAULT : name));
+  }
+
+  private CompletableFuture<NamespaceDefinition> readStored(String name) {
     String violation = NameRules.violation("namespace", name);
     if (violation != null) {
       return CompletableFuture.failedFuture(
           Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation));
     }
-    return readExisting(store, name);
+    return Calls.mapStoreFailure(store.read(name))
+        .thenApply(stored -> existing(name, stored).value());
   }
 
-  /** Reads a definition from the store, and fails if there is none. */
-  static CompletableFuture<Versioned<NamespaceDefinition>> readExisting(
-      NamespaceStore store, String name) {
-    return Calls.mapStoreFailure(store.read(name))
-        .thenApply(stored -> {
-          if (stored.version() == Versioned.ABSENT) {
-            throw namespaceNotFound(name);
-          }
-          return stored;
-        });
+  /** Throws if the store has no definition of a name. */
+  static Versioned<NamespaceDefinition> existing(
+      String name, Versioned<NamespaceDefinition> stored) {
+    if (stored.version() == Versioned.ABSENT) {
+      throw namespaceNotFound(name);
+    }
+    return stored;
   }
 
   /** Whether {@link #find} would complete immediately from the latest view. */

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.namespace;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.Iterables;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
@@ -26,11 +28,10 @@ import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.shardserver.peer.Calls;
 
 /**
  * Changes namespace definitions optimistically: read, validate, compare-and-set, and retry on a
- * conflict.
+ * conflict. Blocks.
  */
 public final class NamespaceEditor {
 
@@ -52,7 +53,7 @@ public final class NamespaceEditor {
   }
 
   /** Creates a namespace. Idempotent: returns the stored definition if it matches the request. */
-  public CompletableFuture<NamespaceDefinition> create(NamespaceDefinition wanted) {
+  public NamespaceDefinition create(NamespaceDefinition wanted) {
     NameChecks.check("namespace.name", wanted.getName());
     NamespaceDefinition.Builder definition =
         TimeZones.complete(wanted).toBuilder()
@@ -74,13 +75,37 @@ public final class NamespaceEditor {
     wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
     LimitChecks.checkMetricLimit(definition.build());
     checkSize(definition.build());
-    if (isFull()) {
-      return existing(wanted, definition.build());
+    while (true) {
+      if (!isFull() && succeeds(store.compareAndSet(Versioned.ABSENT, definition.build()))) {
+        return definition.build();
+      }
+      Versioned<NamespaceDefinition> stored = await(store.read(wanted.getName()));
+      if (stored.version() != Versioned.ABSENT) {
+        requireSame(stored.value(), wanted, definition.build());
+        return stored.value();
+      }
+      if (isFull()) {
+        throw LimitErrors.fixed(
+            "namespaces",
+            "cannot create namespace %s: the cluster has reached its limit of %d namespaces. Delete one, or use another cluster"
+                .formatted(wanted.getName(), MAX_NAMESPACES));
+      }
+      // The namespace has been deleted since the conflict.
     }
-    return Calls.mapStoreFailure(store.compareAndSet(Versioned.ABSENT, definition.build()))
-        .thenApply(Versioned::value)
-        .exceptionallyCompose(
-            ConflictException.recover(() -> existing(wanted, definition.build())));
+  }
+
+  /** Waits for a compare-and-set, and returns false after a conflict. */
+  private static boolean succeeds(CompletableFuture<?> write) {
+    try {
+      await(write);
+      return true;
+    } catch (ConflictException conflict) {
+      return false;
+    }
+  }
+
+  private Versioned<NamespaceDefinition> read(String name) {
+    return NamespaceDirectory.existing(name, await(store.read(name)));
   }
 
   private boolean isFull() {
@@ -107,32 +132,17 @@ public final class NamespaceEditor {
     LimitChecks.check(definition.getLimits());
   }
 
-  private CompletableFuture<NamespaceDefinition> existing(
-      NamespaceDefinition wanted, NamespaceDefinition completed) {
-    return Calls.mapStoreFailure(store.read(wanted.getName()))
-        .thenCompose(stored -> {
-          if (stored.version() == Versioned.ABSENT) {
-            if (isFull()) {
-              throw LimitErrors.fixed(
-                  "namespaces",
-                  "cannot create namespace %s: the cluster has reached its limit of %d namespaces. Delete one, or use another cluster"
-                      .formatted(wanted.getName(), MAX_NAMESPACES));
-            }
-            // Deleted since the conflict.
-            return create(wanted);
-          }
-          NamespaceDefinition comparable =
-              withoutOmittedSettings(stored.value(), wanted, completed);
-          comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
-          if (!userFields(comparable).equals(userFields(completed))) {
-            throw exists(
-                "namespace "
-                    + wanted.getName()
-                    + " already exists with another definition. Use another name, or"
-                    + " change its settings with `tally namespace set`");
-          }
-          return CompletableFuture.completedFuture(stored.value());
-        });
+  private static void requireSame(
+      NamespaceDefinition stored, NamespaceDefinition wanted, NamespaceDefinition completed) {
+    NamespaceDefinition comparable = withoutOmittedSettings(stored, wanted, completed);
+    comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
+    if (!userFields(comparable).equals(userFields(completed))) {
+      throw exists(
+          "namespace "
+              + wanted.getName()
+              + " already exists with another definition. Use another name, or"
+              + " change its settings with `tally namespace set`");
+    }
   }
 
   /**
@@ -218,7 +228,7 @@ public final class NamespaceEditor {
   }
 
   /** Deletes a namespace. The range owners then drop its counts. */
-  public CompletableFuture<Void> delete(String name) {
+  public void delete(String name) {
     NameChecks.check("name", name);
     if (name.equals(Namespaces.DEFAULT)) {
       throw Errors.of(
@@ -226,13 +236,14 @@ public final class NamespaceEditor {
           ErrorReason.ERROR_REASON_NAMESPACE_PROTECTED,
           "namespace " + name + " is built in and cannot be deleted");
     }
-    return NamespaceDirectory.readExisting(store, name)
-        .thenCompose(stored -> Calls.mapStoreFailure(store.delete(stored)))
-        .exceptionallyCompose(ConflictException.recover(() -> delete(name)));
+    boolean deleted;
+    do {
+      deleted = succeeds(store.delete(read(name)));
+    } while (!deleted);
   }
 
   /** Adds a metric unless it already exists. */
-  public CompletableFuture<NamespaceDefinition> addMetric(String name, MetricDefinition metric) {
+  public NamespaceDefinition addMetric(String name, MetricDefinition metric) {
     String namespace = checkedOrDefault(name);
     NameChecks.check("metric.name", metric.getName());
     MetricChecks.checkStrategy(metric);
@@ -254,7 +265,7 @@ public final class NamespaceEditor {
   }
 
   /** Changes a metric's strategy; does nothing if it already has that strategy. */
-  public CompletableFuture<NamespaceDefinition> swapMetric(SwapMetricRequest request) {
+  public NamespaceDefinition swapMetric(SwapMetricRequest request) {
     String namespace = checkedOrDefault(request.getNamespace());
     MetricDefinition metric = request.getMetric();
     NameChecks.check("metric.name", metric.getName());
@@ -303,13 +314,10 @@ public final class NamespaceEditor {
    *
    * @param dryRun whether to return the result without storing it
    */
-  public CompletableFuture<NamespaceDefinition> edit(
+  public NamespaceDefinition edit(
       String name, boolean dryRun, UnaryOperator<NamespaceDefinition> edit) {
     String namespace = checkedOrDefault(name);
-    if (!dryRun) {
-      return change(namespace, edit);
-    }
-    return change(namespace, stored -> stored).thenApply(edit);
+    return dryRun ? edit.apply(read(namespace).value()) : change(namespace, edit);
   }
 
   /**
@@ -318,8 +326,7 @@ public final class NamespaceEditor {
    * @param limits the limits to set
    * @param removed the names of the limits to remove
    */
-  public CompletableFuture<NamespaceDefinition> setLimits(
-      String name, NamespaceLimits limits, List<String> removed) {
+  public NamespaceDefinition setLimits(String name, NamespaceLimits limits, List<String> removed) {
     String namespace = checkedOrDefault(name);
     LimitChecks.check(limits);
     List<NamespaceLimit> toRemove = removed.stream().map(LimitChecks::named).toList();
@@ -340,7 +347,7 @@ public final class NamespaceEditor {
    * Adds a threshold rule, or replaces the rule with the same name. A rule that differs only in
    * spelling out its defaults is no change, because a change ends the rule's incidents.
    */
-  public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
+  public NamespaceDefinition setRule(String name, ThresholdRule rule) {
     return changeRules(
         name,
         stored -> {
@@ -366,7 +373,7 @@ public final class NamespaceEditor {
         .build();
   }
 
-  public CompletableFuture<NamespaceDefinition> deleteRule(String name, String rule) {
+  public NamespaceDefinition deleteRule(String name, String rule) {
     NameChecks.check("name", rule);
     return changeRules(
         name,
@@ -383,7 +390,7 @@ public final class NamespaceEditor {
     return rules.stream().map(ThresholdRule::getName).toList().indexOf(name);
   }
 
-  private CompletableFuture<NamespaceDefinition> changeRules(
+  private NamespaceDefinition changeRules(
       String name, UnaryOperator<NamespaceDefinition.Builder> change) {
     String namespace = checkedOrDefault(name);
     return change(
@@ -402,23 +409,22 @@ public final class NamespaceEditor {
    *
    * @param change may throw an error for the client; is called again after a conflict
    */
-  CompletableFuture<NamespaceDefinition> change(
-      String name, UnaryOperator<NamespaceDefinition> change) {
-    return NamespaceDirectory.readExisting(store, name)
-        .thenCompose(stored -> {
-          NamespaceDefinition changed = change.apply(stored.value());
-          if (changed.equals(stored.value())) {
-            return CompletableFuture.completedFuture(stored.value());
-          }
-          if (changed.getSerializedSize() > stored.value().getSerializedSize()) {
-            checkSize(changed);
-          }
-          NamespaceDefinition next =
-              changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
-          return Calls.mapStoreFailure(store.compareAndSet(stored.version(), next))
-              .thenApply(Versioned::value);
-        })
-        .exceptionallyCompose(ConflictException.recover(() -> change(name, change)));
+  NamespaceDefinition change(String name, UnaryOperator<NamespaceDefinition> change) {
+    while (true) {
+      Versioned<NamespaceDefinition> stored = read(name);
+      NamespaceDefinition changed = change.apply(stored.value());
+      if (changed.equals(stored.value())) {
+        return stored.value();
+      }
+      if (changed.getSerializedSize() > stored.value().getSerializedSize()) {
+        checkSize(changed);
+      }
+      NamespaceDefinition next =
+          changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
+      if (succeeds(store.compareAndSet(stored.version(), next))) {
+        return next;
+      }
+    }
   }
 
   private static String checkedOrDefault(String name) {

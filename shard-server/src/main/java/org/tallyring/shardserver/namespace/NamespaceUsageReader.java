@@ -1,29 +1,36 @@
 package org.tallyring.shardserver.namespace;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.Sets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.TellUseRequest;
 import org.tallyring.proto.internal.v1.TellUseResponse;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.ShardParts;
 
-/** Collects the quota usage of namespaces from this shard and its peers. */
+/** Collects the quota usage of namespaces from this shard and its peers. Blocks. */
 public final class NamespaceUsageReader {
 
   private static final long PEER_TIMEOUT_SECONDS = 2;
@@ -47,16 +54,35 @@ public final class NamespaceUsageReader {
     this.peers = peers;
   }
 
+  /** Serves a peer, which polls for the changes of all quotas or requests one namespace's usage. */
+  public TellUseResponse serve(TellUseRequest request) {
+    if (request.hasSince()) {
+      return ranges.quotas().exchange(request);
+    }
+    if (request.getNamespaceUidsCount() != 1) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE,
+          "namespace_uids",
+          request.getNamespaceUidsCount(),
+          "1");
+    }
+    return here(request.getNamespaceUids(0));
+  }
+
   /** The usage of a namespace on this shard, with the key count read from each range. */
-  public static CompletableFuture<TellUseResponse> here(ShardRanges ranges, long uid) {
-    return Calls.<RangeHandle, Long>toEach(
-            ranges.all(), range -> range.read(engine -> engine.stats().keys(uid)))
-        .thenApply(keysByRange -> {
-          TellUseResponse.Builder usage = TellUseResponse.newBuilder();
-          keysByRange.keySet().forEach(range -> usage.addRangeIds(range.rangeId()));
-          long keys = keysByRange.values().stream().mapToLong(Long::longValue).sum();
-          return usage.addUses(ranges.quotas().of(uid).use().setKeys(keys)).build();
-        });
+  private TellUseResponse here(long uid) {
+    TellUseResponse.Builder usage = TellUseResponse.newBuilder();
+    Map<RangeHandle, CompletableFuture<@Nullable Long>> reads =
+        Maps.toMap(ranges.all(), range -> range.read(engine -> engine.stats().keys(uid)));
+    long keys = 0;
+    for (var read : reads.entrySet()) {
+      Long ofRange = await(read.getValue());
+      if (ofRange != null) {
+        usage.addRangeIds(read.getKey().rangeId());
+        keys += ofRange;
+      }
+    }
+    return usage.addUses(ranges.quotas().of(uid).use().setKeys(keys)).build();
   }
 
   static CompletableFuture<TellUseResponse> fromPeer(
@@ -65,26 +91,22 @@ public final class NamespaceUsageReader {
   }
 
   /** The usage of a namespace on each shard. Peers that do not respond are omitted. */
-  private CompletableFuture<Map<String, TellUseResponse>> byShard(long uid) {
+  private Map<String, TellUseResponse> byShard(long uid) {
     TellUseRequest request = TellUseRequest.newBuilder().addNamespaceUids(uid).build();
-    Map<String, Member> members = watch.view().members();
-    return Calls.toEach(
-        Sets.union(Set.of(shardId), members.keySet()),
-        id ->
-            id.equals(shardId)
-                ? here(ranges, uid)
-                : fromPeer(peers, Objects.requireNonNull(members.get(id)), request)
-                    .handle(
-                        (use, failure) -> failure == null && use.getUsesCount() == 1 ? use : null));
+    var parts =
+        new ShardParts<>(shardId, watch, peers, RangeServiceGrpc.getTellUseMethod(), this::serve);
+    Map<String, TellUseResponse> uses =
+        parts.from(id -> true, request, PEER_TIMEOUT_SECONDS, failure -> null);
+    uses.values().removeIf(use -> use.getUsesCount() != 1);
+    // A suspected shard is no member, and may still hold keys.
+    uses.computeIfAbsent(shardId, own -> here(uid));
+    return uses;
   }
 
   /** The cluster-wide usage of a namespace; fails if it does not exist. */
-  public CompletableFuture<GetNamespaceUseResponse> of(String name) {
-    return namespaces
-        .find(name, List.of())
-        .thenCompose(namespace ->
-            byShard(namespace.getUid())
-                .thenApply(uses -> sum(uses).setMetrics(namespace.getMetricsCount()).build()));
+  public GetNamespaceUseResponse read(GetNamespaceUseRequest request) {
+    NamespaceDefinition namespace = await(namespaces.find(request.getNamespace(), List.of()));
+    return sum(byShard(namespace.getUid())).setMetrics(namespace.getMetricsCount()).build();
   }
 
   private GetNamespaceUseResponse.Builder sum(Map<String, TellUseResponse> byShard) {

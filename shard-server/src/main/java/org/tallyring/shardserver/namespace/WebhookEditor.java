@@ -1,16 +1,18 @@
 package org.tallyring.shardserver.namespace;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.DeleteWebhookRequest;
 import org.tallyring.proto.v1.DeleteWebhookResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListWebhooksRequest;
@@ -26,9 +28,8 @@ import org.tallyring.shardserver.alert.WebhookGateway;
 import org.tallyring.shardserver.alert.WebhookSecret;
 import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.DeliveryStore;
-import org.tallyring.shardserver.peer.Calls;
 
-/** Sets, deletes, tests and lists the webhooks of namespaces. */
+/** Sets, deletes, tests and lists the webhooks of namespaces. Blocks. */
 public final class WebhookEditor {
 
   private final NamespaceEditor namespaces;
@@ -48,20 +49,16 @@ public final class WebhookEditor {
   }
 
   /** Adds a webhook, or replaces the webhook with the same name. */
-  public CompletableFuture<SetWebhookResponse> set(SetWebhookRequest request) {
+  public SetWebhookResponse set(SetWebhookRequest request) {
     WebhookChecks.checkSecret(request);
-    return Calls.mapStoreFailure(deliveries.signingKey())
-        .thenCompose(key ->
-            namespaces
-                .change(nameOf(request.getNamespace()), stored -> withWebhook(stored, request, key))
-                .thenApply(stored -> {
-                  Webhook webhook =
-                      stored.getWebhooks(indexOf(stored, request.getWebhook().getName()));
-                  return SetWebhookResponse.newBuilder()
-                      .setNamespace(stored)
-                      .setSecret(WebhookSecret.of(key, stored.getUid(), webhook).text())
-                      .build();
-                }));
+    ByteString key = await(deliveries.signingKey());
+    NamespaceDefinition stored =
+        namespaces.change(nameOf(request.getNamespace()), each -> withWebhook(each, request, key));
+    Webhook webhook = stored.getWebhooks(indexOf(stored, request.getWebhook().getName()));
+    return SetWebhookResponse.newBuilder()
+        .setNamespace(stored)
+        .setSecret(WebhookSecret.of(key, stored.getUid(), webhook).text())
+        .build();
   }
 
   private NamespaceDefinition withWebhook(
@@ -95,12 +92,13 @@ public final class WebhookEditor {
     return changed;
   }
 
-  public CompletableFuture<DeleteWebhookResponse> delete(String namespace, String name) {
-    return namespaces
-        .change(
-            nameOf(namespace),
-            stored -> stored.toBuilder().removeWebhooks(existing(stored, name)).build())
-        .thenApply(stored -> DeleteWebhookResponse.newBuilder().setNamespace(stored).build());
+  public DeleteWebhookResponse delete(DeleteWebhookRequest request) {
+    NamespaceDefinition changed =
+        namespaces.change(
+            nameOf(request.getNamespace()),
+            stored ->
+                stored.toBuilder().removeWebhooks(existing(stored, request.getName())).build());
+    return DeleteWebhookResponse.newBuilder().setNamespace(changed).build();
   }
 
   private static int existing(NamespaceDefinition namespace, String name) {
@@ -115,47 +113,28 @@ public final class WebhookEditor {
   }
 
   /** Sends a test message. It reads the store, because the webhook may have been set just now. */
-  public CompletableFuture<TestWebhookResponse> test(
-      TestWebhookRequest request, WebhookGateway gateway) {
-    return namespaces
-        .edit(request.getNamespace(), /* dryRun= */ true, stored -> stored)
-        .thenCompose(stored -> {
-          Webhook webhook = stored.getWebhooks(existing(stored, request.getName()));
-          return Calls.mapStoreFailure(deliveries.signingKey())
-              .thenCompose(key -> gateway.test(stored, webhook, key, clock.millis()));
-        });
+  public TestWebhookResponse test(TestWebhookRequest request, WebhookGateway gateway) {
+    NamespaceDefinition stored = directory.findStored(request.getNamespace());
+    Webhook webhook = stored.getWebhooks(existing(stored, request.getName()));
+    return gateway.test(stored, webhook, await(deliveries.signingKey()), clock.millis());
   }
 
   /** Lists a namespace's webhooks with their delivery status. */
-  public CompletableFuture<ListWebhooksResponse> list(ListWebhooksRequest request) {
-    return directory
-        .findLatest(request.getNamespace())
-        .thenCompose(found ->
-            Calls.mapStoreFailure(
-                progress(request)
-                    .thenCombine(
-                        deliveries.signingKey(),
-                        (ranges, key) -> {
-                          ListWebhooksResponse.Builder response = ListWebhooksResponse.newBuilder();
-                          for (Webhook webhook : found.getWebhooksList()) {
-                            WebhookState.Builder state =
-                                state(webhook, ofWebhook(ranges, found.getUid(), webhook));
-                            if (request.getWithSecrets()) {
-                              state.setSecret(
-                                  WebhookSecret.of(key, found.getUid(), webhook).text());
-                              WebhookSecret.previous(key, found.getUid(), webhook, clock.millis())
-                                  .ifPresent(previous -> state.setPreviousSecret(previous.text()));
-                            }
-                            response.addWebhooks(state);
-                          }
-                          return response.build();
-                        })));
-  }
-
-  private CompletableFuture<List<RangeDeliveries>> progress(ListWebhooksRequest request) {
-    return request.getWithoutStatus()
-        ? CompletableFuture.completedFuture(List.of())
-        : deliveries.all();
+  public ListWebhooksResponse list(ListWebhooksRequest request) {
+    NamespaceDefinition found = directory.findLatest(request.getNamespace());
+    List<RangeDeliveries> ranges = request.getWithoutStatus() ? List.of() : await(deliveries.all());
+    ByteString key = await(deliveries.signingKey());
+    ListWebhooksResponse.Builder response = ListWebhooksResponse.newBuilder();
+    for (Webhook webhook : found.getWebhooksList()) {
+      WebhookState.Builder state = state(webhook, ofWebhook(ranges, found.getUid(), webhook));
+      if (request.getWithSecrets()) {
+        state.setSecret(WebhookSecret.of(key, found.getUid(), webhook).text());
+        WebhookSecret.previous(key, found.getUid(), webhook, clock.millis())
+            .ifPresent(previous -> state.setPreviousSecret(previous.text()));
+      }
+      response.addWebhooks(state);
+    }
+    return response.build();
   }
 
   private static List<WebhookDelivery> ofWebhook(

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
@@ -76,7 +77,7 @@ public final class ShardRanges {
   private final WriteBudgets budgets;
   private final NamespaceCleaner namespaceCleaner;
   private final RangeAudit audit;
-  private final HistoryRepair repair;
+  private final Map<Integer, List<JournalEntry>> pendingDiscards = new ConcurrentHashMap<>();
   private final Standbys standbys;
 
   private final Map<Integer, RangeHandle> held = new ConcurrentHashMap<>();
@@ -127,7 +128,7 @@ public final class ShardRanges {
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
     this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all, quotas);
     this.audit = new RangeAudit(journals, loops.scanner(), scheduler, shard.meters());
-    this.repair = new HistoryRepair(journals, this::find);
+
     this.standbys =
         new Standbys(
             shard, journals, this::newRange, this::isRecovering, loops.replayer(), scheduler);
@@ -264,7 +265,7 @@ public final class ShardRanges {
 
   private CompletableFuture<Void> open(RangeHandle range) {
     if (range.state() != RangeState.FOLLOWING) {
-      return range.term().open(journals, repair.pending(range.rangeId()));
+      return range.term().open(journals, pendingDiscards.getOrDefault(range.rangeId(), List.of()));
     }
     log.info("range {}: taking over from its standby", range.rangeId());
     return CompletableFuture.completedFuture(range.term())
@@ -278,7 +279,7 @@ public final class ShardRanges {
   private @Nullable RangeHandle reserve(int rangeId, RangeRecord record) {
     // A repair applies its discards to the snapshot, before the replay.
     Optional<RangeHandle> standby =
-        repair.pending(rangeId).isEmpty() ? standbys.take(rangeId, record) : Optional.empty();
+        pendingDiscards.containsKey(rangeId) ? Optional.empty() : standbys.take(rangeId, record);
     RangeHandle range = standby.orElseGet(() -> newRange(rangeId));
     if (range.term().reserve(JournalLayout.heapBytes(record.getSnapshot()))) {
       return range;
@@ -516,9 +517,12 @@ public final class ShardRanges {
     return audit;
   }
 
-  /** Finds and discards damaged history. */
-  public HistoryRepair repair() {
-    return repair;
+  /**
+   * By range, the discards of damaged history that a repair has not journaled yet. A range applies
+   * them before its replay, which may need the damaged files. Thread-safe.
+   */
+  public Map<Integer, List<JournalEntry>> pendingDiscards() {
+    return pendingDiscards;
   }
 
   public Quotas quotas() {

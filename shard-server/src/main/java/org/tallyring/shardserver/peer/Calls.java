@@ -9,11 +9,8 @@ import io.grpc.Status.Code;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,40 +64,10 @@ public final class Calls {
     return future;
   }
 
-  /**
-   * Calls all targets concurrently, and returns the results that are not null, in the order of the
-   * targets. Fails if a call does. A read that must follow moving ranges needs a {@code FanOut}.
-   */
-  public static <T, R> CompletableFuture<Map<T, R>> toEach(
-      Collection<T> targets, Function<T, CompletableFuture<? extends @Nullable R>> call) {
-    CompletableFuture<Map<T, R>> all = CompletableFuture.completedFuture(new LinkedHashMap<>());
-    for (T target : targets) {
-      all =
-          all.thenCombine(
-              call.apply(target),
-              (results, result) -> {
-                results.compute(target, (same, absent) -> result);
-                return results;
-              });
-    }
-    return all;
-  }
-
   /** Maps a coordination failure of the future to a retryable UNAVAILABLE error. */
   public static <T> CompletableFuture<T> mapStoreFailure(CompletableFuture<T> result) {
-    return result.exceptionallyCompose(thrown -> {
-      Throwable failure = Errors.unwrap(thrown);
-      if (!(failure instanceof CoordinationException)) {
-        return CompletableFuture.failedFuture(failure);
-      }
-      log.info("Cannot reach ZooKeeper ({})", failure.toString());
-      return CompletableFuture.failedFuture(
-          Errors.retryable(
-              Code.UNAVAILABLE,
-              ErrorReason.ERROR_REASON_NO_SESSION,
-              "ZooKeeper did not respond. Check that it is reachable, then retry",
-              STORE_DELAY));
-    });
+    return result.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(toApiError(Errors.unwrap(failure))));
   }
 
   /** Converts a failure to the status for the caller, and logs unexpected failures. */
@@ -113,8 +80,22 @@ public final class Calls {
     return StatusProto.toStatusRuntimeException(Errors.toProto(failure));
   }
 
-  /** Maps the engine's query exceptions to API errors. */
+  /** Maps the exceptions of the engine, the coordination and stopped executors to API errors. */
   private static Throwable toApiError(Throwable failure) {
+    if (failure instanceof CoordinationException) {
+      log.info("Cannot reach ZooKeeper ({})", failure.toString());
+      return Errors.retryable(
+          Code.UNAVAILABLE,
+          ErrorReason.ERROR_REASON_NO_SESSION,
+          "ZooKeeper did not respond. Check that it is reachable, then retry",
+          STORE_DELAY);
+    }
+    if (failure instanceof RejectedExecutionException) {
+      return Errors.of(
+          Code.UNAVAILABLE,
+          ErrorReason.ERROR_REASON_NOT_READY,
+          "the shard is shutting down. Retry");
+    }
     if (failure instanceof CountOverflowException) {
       return Errors.of(
           Code.OUT_OF_RANGE,

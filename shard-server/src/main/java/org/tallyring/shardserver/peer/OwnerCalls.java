@@ -1,22 +1,25 @@
 package org.tallyring.shardserver.peer;
 
+import static org.tallyring.access.Blocking.await;
+
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
@@ -25,9 +28,9 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 
 /**
  * Calls range owners, including this shard, and retries while a range moves or recovers. The
- * methods block, so they need dedicated threads.
+ * methods block.
  */
-public final class OwnerCalls {
+public final class OwnerCalls implements AutoCloseable {
 
   /**
    * How long a snapshot or restore may make no progress. A failover with many ids takes a minute.
@@ -39,7 +42,7 @@ public final class OwnerCalls {
   /** A restore fills the heads of ranges, so a heap can be full only until they are flushed. */
   private static final Duration FLUSH_WAIT = Duration.ofSeconds(3);
 
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   /**
    * After a second, the pause before a retry is this fraction of the time since the first failure.
@@ -51,17 +54,12 @@ public final class OwnerCalls {
 
   private final ClusterWatch watch;
   private final PeerChannels peers;
-  private final Executor executor;
+  private volatile boolean closed;
 
-  /**
-   * Creates the caller. From now on, every call on these channels fails when its shard does.
-   *
-   * @param executor must provide a thread per task
-   */
-  public OwnerCalls(ClusterWatch watch, PeerChannels peers, Executor executor) {
+  /** Creates the caller. From now on, every call on these channels fails when its shard does. */
+  public OwnerCalls(ClusterWatch watch, PeerChannels peers) {
     this.watch = watch;
     this.peers = peers;
-    this.executor = executor;
     peers.abortCallsToFailedShards(watch);
   }
 
@@ -91,9 +89,9 @@ public final class OwnerCalls {
       Optional<Member> owner = RangeOwners.serving(watch.view(), rangeId);
       if (owner.isPresent()) {
         try {
-          return Calls.toFuture(rpc.apply(peers.ranges(owner.get().getAddress()))).join();
-        } catch (CompletionException e) {
-          failure = Errors.fromProto(Errors.toProto(Errors.unwrap(e)));
+          return await(Calls.toFuture(rpc.apply(peers.ranges(owner.get().getAddress()))));
+        } catch (StatusRuntimeException e) {
+          failure = Errors.fromProto(Errors.toProto(e));
           boolean mayAwaitFlush =
               first || System.nanoTime() - firstFailureNanos < FLUSH_WAIT.toNanos();
           if (!isRetryable(failure)
@@ -107,12 +105,11 @@ public final class OwnerCalls {
         firstFailureNanos = System.nanoTime();
       }
       long failingNanos = System.nanoTime() - firstFailureNanos;
-      if (failingNanos >= limit.toNanos()
-          || Context.current().isCancelled()
-          || Thread.currentThread().isInterrupted()) {
+      if (failingNanos >= limit.toNanos() || closed) {
         throw failure;
       }
-      LockSupport.parkNanos(Math.max(RETRY_NANOS, failingNanos / BACKOFF_DIVISOR));
+      Blocking.sleep(
+          Comparators.max(RETRY_DELAY, Duration.ofNanos(failingNanos / BACKOFF_DIVISOR)));
     }
   }
 
@@ -126,35 +123,41 @@ public final class OwnerCalls {
 
   /**
    * Runs a task for every range, several at once. The first failure cancels the calls in flight,
-   * and is thrown when the tasks have ended. Cancelling the current gRPC context cancels them too.
+   * and is thrown when the tasks have ended. Cancelling the current task cancels them too.
    */
   public void forEach(int rangeCount, IntConsumer task) {
     AtomicInteger next = new AtomicInteger();
     AtomicReference<RuntimeException> failure = new AtomicReference<>();
-    List<CompletableFuture<Void>> workers = new ArrayList<>();
     try (Context.CancellableContext calls = Context.current().withCancellation()) {
-      for (int worker = 0; worker < Math.min(PARALLELISM, rangeCount); worker++) {
-        workers.add(
-            CompletableFuture.runAsync(
-                () -> {
-                  for (int range = next.getAndIncrement();
-                      range < rangeCount && failure.get() == null;
-                      range = next.getAndIncrement()) {
-                    try {
-                      task.accept(range);
-                    } catch (RuntimeException e) {
-                      failure.compareAndSet(null, e);
-                      calls.cancel(e);
-                    }
-                  }
-                },
-                calls.fixedContextExecutor(executor)));
+      Runnable worker =
+          () -> {
+            for (int range = next.getAndIncrement();
+                range < rangeCount && failure.get() == null;
+                range = next.getAndIncrement()) {
+              try {
+                task.accept(range);
+              } catch (RuntimeException e) {
+                failure.compareAndSet(null, e);
+                calls.cancel(e);
+              }
+            }
+          };
+      List<CompletableFuture<@Nullable Void>> workers = new ArrayList<>();
+      for (int i = 0; i < Math.min(PARALLELISM, rangeCount); i++) {
+        workers.add(Blocking.forkAction(calls.wrap(worker)));
       }
-      CompletableFuture.allOf(workers.toArray(CompletableFuture[]::new)).join();
+      // The caller may clean up only after the last task.
+      Blocking.toCompletion(() -> Blocking.awaitAll(workers));
     }
     RuntimeException first = failure.get();
     if (first != null) {
       throw first;
     }
+  }
+
+  /** Ends the retries of work that outlives its caller. */
+  @Override
+  public void close() {
+    closed = true;
   }
 }

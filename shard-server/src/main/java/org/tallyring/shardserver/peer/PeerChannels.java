@@ -18,9 +18,11 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.stub.ClientCalls;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.tallyring.access.MethodPolicy;
 import org.tallyring.proto.channel.ChannelCache;
@@ -30,8 +32,9 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
 import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
-import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
+import org.tallyring.proto.v1.ListRangesRequest;
+import org.tallyring.proto.v1.ListRangesResponse;
+import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
@@ -40,6 +43,8 @@ public final class PeerChannels implements AutoCloseable {
 
   /** A starting shard may treat its predecessor as dead after this long without a response. */
   private static final long PROBE_TIMEOUT_SECONDS = 2;
+
+  private static final long LISTING_TIMEOUT_SECONDS = 5;
 
   private final CallStalls stalls = new CallStalls();
   private final ChannelCache channels;
@@ -122,9 +127,37 @@ public final class PeerChannels implements AutoCloseable {
   /** Makes a unary call with a deadline. */
   public <Q, R> CompletableFuture<R> call(
       Member shard, MethodDescriptor<Q, R> method, Q request, long timeoutSeconds) {
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
+    return call(
+        shard,
+        method,
+        request,
+        CallOptions.DEFAULT.withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS));
+  }
+
+  /** Makes a unary call with the deadline of the current context. */
+  public <Q, R> CompletableFuture<R> call(Member shard, MethodDescriptor<Q, R> method, Q request) {
+    return call(shard, method, request, CallOptions.DEFAULT);
+  }
+
+  private <Q, R> CompletableFuture<R> call(
+      Member shard, MethodDescriptor<Q, R> method, Q request, CallOptions options) {
     return Calls.toFuture(
         ClientCalls.futureUnaryCall(channel(shard.getAddress()).newCall(method, options), request));
+  }
+
+  /** Makes a server-streaming call in the current context, and blocks until it has ended. */
+  public <Q, R> void stream(
+      Member shard, MethodDescriptor<Q, R> method, Q request, Consumer<R> responses) {
+    ClientCalls.blockingServerStreamingCall(
+            channel(shard.getAddress()), method, CallOptions.DEFAULT, request)
+        .forEachRemaining(responses);
+  }
+
+  /** Requests the status of the ranges that a peer serves. */
+  public CompletableFuture<List<RangeStatus>> listRanges(Member peer) {
+    ListRangesRequest request = LocalOnly.set(ListRangesRequest.getDefaultInstance());
+    return call(peer, AdminServiceGrpc.getListRangesMethod(), request, LISTING_TIMEOUT_SECONDS)
+        .thenApply(ListRangesResponse::getRangesList);
   }
 
   public RangeServiceFutureStub ranges(String address) {
@@ -133,14 +166,6 @@ public final class PeerChannels implements AutoCloseable {
 
   public RangeServiceStub rangeStreams(String address) {
     return RangeServiceGrpc.newStub(channel(address));
-  }
-
-  public AdminServiceFutureStub admin(String address) {
-    return AdminServiceGrpc.newFutureStub(channel(address));
-  }
-
-  public AdminServiceStub adminStreams(String address) {
-    return AdminServiceGrpc.newStub(channel(address));
   }
 
   /** The health service name that identifies a specific shard. */

@@ -12,6 +12,9 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.meter.RangeState;
+import org.tallyring.shardserver.ownership.term.RangeHandle;
 
 /** Finds range owners in the latest cluster view, and builds routing errors. */
 public final class RangeOwners {
@@ -29,6 +32,25 @@ public final class RangeOwners {
   /** Returns the live shard that serves a range; empty if there is none or it is this shard. */
   public Optional<Member> peerServing(int rangeId) {
     return serving(watch.view(), rangeId).filter(owner -> !owner.getId().equals(shardId));
+  }
+
+  /**
+   * Returns the peer to which a call for a range must go; empty if this shard serves the range, or
+   * none does.
+   */
+  public Optional<Member> forwardTo(int rangeId, ShardRanges held) {
+    checkRange(rangeId, held.rangeCount());
+    return servingHere(rangeId, held).isPresent() ? Optional.empty() : peerServing(rangeId);
+  }
+
+  /** Returns a range that this shard serves, or throws {@link #unavailable}. */
+  public static RangeHandle requireServing(int rangeId, ShardRanges held) {
+    checkRange(rangeId, held.rangeCount());
+    return servingHere(rangeId, held).orElseThrow(() -> unavailable(rangeId));
+  }
+
+  private static Optional<RangeHandle> servingHere(int rangeId, ShardRanges held) {
+    return held.find(rangeId).filter(range -> range.state() == RangeState.SERVING);
   }
 
   /** Returns the live shard that serves a range in the view, if any. */

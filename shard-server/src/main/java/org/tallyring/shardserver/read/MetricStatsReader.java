@@ -1,8 +1,10 @@
 package org.tallyring.shardserver.read;
 
+import static org.tallyring.access.Blocking.await;
+
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -10,8 +12,9 @@ import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.ShardParts;
 
-/** Sums the statistics of a namespace's metrics over the local ranges and all peers. */
+/** Sums the statistics of a namespace's metrics over the local ranges and all peers. Blocks. */
 public final class MetricStatsReader {
 
   private final ShardFanOut fanOut;
@@ -22,39 +25,43 @@ public final class MetricStatsReader {
     this.namespaces = namespaces;
   }
 
-  public CompletableFuture<GetMetricStatsResponse> stats(GetMetricStatsRequest request) {
-    return (request.getLocalOnly()
-            ? namespaces.find(request.getNamespace(), List.of())
-            : namespaces.findLatest(request.getNamespace()))
-        .thenCompose(namespace -> stats(namespace, request.getLocalOnly()));
+  /** The statistics of the ranges in this process. */
+  public GetMetricStatsResponse part(GetMetricStatsRequest request) {
+    NamespaceDefinition namespace = await(namespaces.find(request.getNamespace(), List.of()));
+    var found = new FanOut.Result<>(await(local(namespace, fanOut.allRanges())));
+    return response(namespace, found).addAllRangeIds(found.ranges()).build();
   }
 
-  private CompletableFuture<GetMetricStatsResponse> stats(
-      NamespaceDefinition namespace, boolean localOnly) {
-    ShardFanOut.Read<GetMetricStatsRequest, GetMetricStatsResponse> read =
+  /** The statistics of all ranges that respond. */
+  public GetMetricStatsResponse merge(
+      GetMetricStatsRequest request,
+      ShardParts<GetMetricStatsRequest, GetMetricStatsResponse> parts) {
+    NamespaceDefinition namespace = namespaces.findLatest(request.getNamespace());
+    GetMetricStatsRequest toPeer =
+        parts.toPeer(GetMetricStatsRequest.newBuilder().setNamespace(namespace.getName()).build());
+    var read =
         new ShardFanOut.Read<>(
-            ids -> fanOut.localParts(ids, (rangeId, engine) -> ofRange(engine, namespace)),
-            AdminServiceGrpc.getGetMetricStatsMethod(),
-            ranges ->
-                GetMetricStatsRequest.newBuilder()
-                    .setNamespace(namespace.getName())
-                    .setLocalOnly(true)
-                    .build(),
+            ids -> local(namespace, ids),
+            parts.method(),
+            ids -> toPeer,
             (part, served) -> part.getRangeIdsList());
-    List<Integer> all = fanOut.allRanges();
-    return (localOnly ? read.here(all) : fanOut.read(all, read))
-        .thenApply(found -> {
-          GetMetricStatsResponse.Builder response = sum(namespace, found.responses());
-          if (localOnly) {
-            response.addAllRangeIds(found.ranges());
-          } else if (found.ranges().isEmpty()) {
-            throw ShardFanOut.incomplete(0, all.size());
-          }
-          return response
-              .setRangesTotal(all.size())
-              .setRangesIncluded(found.ranges().size())
-              .build();
-        });
+    FanOut.Result<GetMetricStatsResponse> found = await(fanOut.read(fanOut.allRanges(), read));
+    if (found.ranges().isEmpty()) {
+      throw ShardFanOut.incomplete(0, fanOut.allRanges().size());
+    }
+    return response(namespace, found).build();
+  }
+
+  private CompletableFuture<List<FanOut.Part<GetMetricStatsResponse>>> local(
+      NamespaceDefinition namespace, List<Integer> rangeIds) {
+    return fanOut.localParts(rangeIds, (rangeId, engine) -> ofRange(engine, namespace));
+  }
+
+  private GetMetricStatsResponse.Builder response(
+      NamespaceDefinition namespace, FanOut.Result<GetMetricStatsResponse> found) {
+    return sum(namespace, found.responses())
+        .setRangesTotal(fanOut.allRanges().size())
+        .setRangesIncluded(found.ranges().size());
   }
 
   private static GetMetricStatsResponse ofRange(RangeEngine engine, NamespaceDefinition namespace) {

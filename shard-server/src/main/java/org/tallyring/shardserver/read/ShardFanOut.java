@@ -67,11 +67,7 @@ public final class ShardFanOut {
       Function<List<Integer>, CompletableFuture<List<Part<R>>>> local,
       MethodDescriptor<Q, R> method,
       Function<List<Integer>, Q> request,
-      BiFunction<R, List<Integer>, List<Integer>> ranges) {
-    CompletableFuture<Result<R>> here(List<Integer> rangeIds) {
-      return local.apply(rangeIds).thenApply(Result::new);
-    }
-  }
+      BiFunction<R, List<Integer>, List<Integer>> ranges) {}
 
   private final RangeTable table;
   private final ShardRanges ranges;

@@ -1,6 +1,9 @@
 package org.tallyring.shardserver.read;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.ImmutableSet;
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,17 +19,18 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.peer.ShardParts;
 import org.tallyring.topology.name.KeyRules;
 
-/** Reads the counted positions of a source from the local ranges and all peers. */
+/** Reads the counted positions of a source from the local ranges and all peers. Blocks. */
 public final class SourcePositionsReader {
 
   /** The positions that an abridged response may have in full. They take a few megabytes. */
@@ -40,89 +44,103 @@ public final class SourcePositionsReader {
     this.namespaces = namespaces;
   }
 
+  /** The positions in the ranges of this process. */
+  public GetSourcePositionsResponse part(GetSourcePositionsRequest request) {
+    check(request);
+    if (request.getLockHolder() != 0) {
+      return firstOf(new FanOut.Result<>(await(lock(request, List.of(0)))));
+    }
+    NamespaceDefinition namespace = await(namespaces.find(request.getNamespace(), List.of()));
+    var found = new FanOut.Result<>(await(local(request, namespace, fanOut.allRanges())));
+    return response(request, namespace, found).addAllRangeIds(found.ranges()).build();
+  }
+
   /**
-   * Fails unless every range responds (except for local-only requests): with a range missing, the
-   * caller would resend counted records.
+   * Fails unless every range responds: with one missing, the caller would resend counted records.
    */
-  public CompletableFuture<GetSourcePositionsResponse> positions(
-      GetSourcePositionsRequest request) {
+  public GetSourcePositionsResponse merge(
+      GetSourcePositionsRequest request,
+      ShardParts<GetSourcePositionsRequest, GetSourcePositionsResponse> parts) {
+    check(request);
+    if (request.getLockHolder() != 0) {
+      var locking =
+          new ShardFanOut.Read<>(
+              ids -> lock(request, ids),
+              parts.method(),
+              ids -> parts.toPeer(request),
+              (part, served) -> part.getRangeIdsList());
+      return firstOf(await(fanOut.read(List.of(0), locking)));
+    }
+    NamespaceDefinition namespace = await(namespaces.find(request.getNamespace(), List.of()));
+    var read =
+        new ShardFanOut.Read<>(
+            ids -> local(request, namespace, ids),
+            parts.method(),
+            ids -> parts.toPeer(request.toBuilder().setNamespace(namespace.getName()).build()),
+            // Positions from a namespace that a restore has replaced would be too high.
+            (part, served) ->
+                part.getNamespaceUid() == namespace.getUid() ? part.getRangeIdsList() : List.of());
+    List<Integer> all = fanOut.allRanges();
+    FanOut.Result<GetSourcePositionsResponse> found = await(fanOut.read(all, read));
+    if (found.ranges().size() < all.size()) {
+      throw ShardFanOut.incomplete(found.ranges().size(), all.size());
+    }
+    return response(request, namespace, found).build();
+  }
+
+  private static void check(GetSourcePositionsRequest request) {
     byte[] source = ByteString.copyFromUtf8(request.getSource()).toByteArray();
     String violation = KeyRules.violation("source", source, 0, source.length);
     if (violation != null) {
       throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, "source", violation);
     }
-    if (request.getLockHolder() != 0) {
-      return lock(request);
-    }
-    return namespaces
-        .find(request.getNamespace(), List.of())
-        .thenCompose(namespace -> positions(request, namespace));
+  }
+
+  /** Updates a lock in the first range, also of a namespace that its import will create. */
+  private CompletableFuture<List<FanOut.Part<GetSourcePositionsResponse>>> lock(
+      GetSourcePositionsRequest request, List<Integer> rangeIds) {
+    return fanOut.localParts(
+        rangeIds,
+        (rangeId, engine) ->
+            GetSourcePositionsResponse.newBuilder()
+                .addRangeIds(rangeId)
+                .setIsLocked(!engine.reads().importLocks().update(request, System.nanoTime()))
+                .build());
   }
 
   /**
-   * Updates a lock, also of a namespace that its import will create. If the first range does not
-   * respond, as one of 0.10.0 may not, the lock is granted, and its holder verifies it before it
-   * counts.
+   * If the first range does not respond, as one of 0.10.0 may not, the lock is granted, and its
+   * holder verifies it before it counts.
    */
-  private CompletableFuture<GetSourcePositionsResponse> lock(GetSourcePositionsRequest request) {
-    ShardFanOut.Read<GetSourcePositionsRequest, GetSourcePositionsResponse> read =
-        new ShardFanOut.Read<>(
-            ids ->
-                fanOut.localParts(
-                    ids,
-                    (rangeId, engine) ->
-                        GetSourcePositionsResponse.newBuilder()
-                            .addRangeIds(rangeId)
-                            .setIsLocked(
-                                !engine.reads().importLocks().update(request, System.nanoTime()))
-                            .build()),
-            CounterServiceGrpc.getGetSourcePositionsMethod(),
-            ranges -> request.toBuilder().setLocalOnly(true).build(),
-            (part, served) -> part.getRangeIdsList());
-    return (request.getLocalOnly() ? read.here(List.of(0)) : fanOut.read(List.of(0), read))
-        .thenApply(found ->
-            found.responses().stream()
-                .findFirst()
-                .orElse(GetSourcePositionsResponse.getDefaultInstance()));
+  private static GetSourcePositionsResponse firstOf(
+      FanOut.Result<GetSourcePositionsResponse> lock) {
+    return Iterables.getFirst(lock.responses(), GetSourcePositionsResponse.getDefaultInstance());
   }
 
-  private CompletableFuture<GetSourcePositionsResponse> positions(
-      GetSourcePositionsRequest request, NamespaceDefinition namespace) {
-    long uid = namespace.getUid();
-    ShardFanOut.Read<GetSourcePositionsRequest, GetSourcePositionsResponse> read =
-        new ShardFanOut.Read<>(
-            ids ->
-                fanOut.localParts(
-                    ids,
-                    (rangeId, engine) ->
-                        GetSourcePositionsResponse.newBuilder()
-                            .addAllPositions(engine.reads().sourcePositions(uid, request))
-                            .build()),
-            CounterServiceGrpc.getGetSourcePositionsMethod(),
-            ranges ->
-                request.toBuilder().setNamespace(namespace.getName()).setLocalOnly(true).build(),
-            // Positions from a namespace that a restore has replaced would be too high.
-            (part, served) -> part.getNamespaceUid() == uid ? part.getRangeIdsList() : List.of());
-    List<Integer> all = fanOut.allRanges();
-    return (request.getLocalOnly() ? read.here(all) : fanOut.read(all, read))
-        .thenApply(found -> {
-          GetSourcePositionsResponse.Builder response =
-              GetSourcePositionsResponse.newBuilder()
-                  .setNamespaceUid(uid)
-                  .setNamespaceRevision(namespace.getRevision())
-                  .setReadsAssignedTimes(true)
-                  .setReadsOrdinals(true)
-                  .setRangesIncluded(found.ranges().size());
-          if (request.getLocalOnly()) {
-            response.addAllRangeIds(found.ranges());
-          } else if (found.ranges().size() < all.size()) {
-            throw ShardFanOut.incomplete(found.ranges().size(), all.size());
-          }
-          List<SourcePosition> positions =
-              found.responses().stream().flatMap(part -> part.getPositionsList().stream()).toList();
-          boolean abridges = request.getAbridged() && positions.size() > MAX_UNABRIDGED;
-          return response.addAllPositions(abridges ? abridge(positions) : positions).build();
-        });
+  private CompletableFuture<List<FanOut.Part<GetSourcePositionsResponse>>> local(
+      GetSourcePositionsRequest request, NamespaceDefinition namespace, List<Integer> rangeIds) {
+    return fanOut.localParts(
+        rangeIds,
+        (rangeId, engine) ->
+            GetSourcePositionsResponse.newBuilder()
+                .addAllPositions(engine.reads().sourcePositions(namespace.getUid(), request))
+                .build());
+  }
+
+  private static GetSourcePositionsResponse.Builder response(
+      GetSourcePositionsRequest request,
+      NamespaceDefinition namespace,
+      FanOut.Result<GetSourcePositionsResponse> found) {
+    List<SourcePosition> positions =
+        found.responses().stream().flatMap(part -> part.getPositionsList().stream()).toList();
+    boolean abridges = request.getAbridged() && positions.size() > MAX_UNABRIDGED;
+    return GetSourcePositionsResponse.newBuilder()
+        .setNamespaceUid(namespace.getUid())
+        .setNamespaceRevision(namespace.getRevision())
+        .setReadsAssignedTimes(true)
+        .setReadsOrdinals(true)
+        .setRangesIncluded(found.ranges().size())
+        .addAllPositions(abridges ? abridge(positions) : positions);
   }
 
   /** Omits all ranges but the furthest, the first of which reports for its whole part. */

@@ -1,14 +1,21 @@
 package org.tallyring.shardserver.rule;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.internal.v1.ListRangeIncidentsRequest;
@@ -23,11 +30,10 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 
-/** Collects the open incidents of a namespace from its ranges. */
+/** Collects the open incidents of a namespace from its ranges. Blocks. */
 public final class OpenIncidents {
 
   private static final int MAX_LISTED = 1_000;
@@ -42,7 +48,7 @@ public final class OpenIncidents {
   private OpenIncidents() {}
 
   /** Those of all ranges. Fails unless every range responds, so that an empty list is reliable. */
-  public static CompletableFuture<ListIncidentsResponse> ofCluster(
+  public static ListIncidentsResponse ofCluster(
       NamespaceDefinition namespace, ClusterView view, PeerChannels peers) {
     ListMultimap<Member, Integer> byOwner = ArrayListMultimap.create();
     for (int id = 0; id < view.ranges().size() && namespace.getRulesCount() > 0; id++) {
@@ -51,37 +57,33 @@ public final class OpenIncidents {
           RangeOwners.serving(view, id).orElseThrow(() -> RangeOwners.unavailable(rangeId)), id);
     }
     var request = ListRangeIncidentsRequest.newBuilder().setNamespace(namespace);
-    return Calls.<Member, ListIncidentsResponse>toEach(
-            byOwner.keySet(),
-            owner ->
-                peers
-                    .call(
-                        owner,
-                        RangeServiceGrpc.getListRangeIncidentsMethod(),
-                        request.clearRanges().addAllRanges(byOwner.get(owner)).build(),
-                        TIMEOUT_SECONDS)
-                    .thenApply(ListRangeIncidentsResponse::getListed))
-        .thenApply(parts -> merged(parts.values()));
+    List<CompletableFuture<ListRangeIncidentsResponse>> calls = new ArrayList<>();
+    for (Member owner : byOwner.keySet()) {
+      request.clearRanges().addAllRanges(byOwner.get(owner));
+      calls.add(
+          peers.call(
+              owner,
+              RangeServiceGrpc.getListRangeIncidentsMethod(),
+              request.build(),
+              TIMEOUT_SECONDS));
+    }
+    return merged(Lists.transform(Blocking.awaitAll(calls), ListRangeIncidentsResponse::getListed));
   }
 
   /** Those of some ranges of this shard. */
-  public static CompletableFuture<ListRangeIncidentsResponse> ofRanges(
+  public static ListRangeIncidentsResponse ofRanges(
       ListRangeIncidentsRequest request, ShardRanges ranges) {
-    return Calls.<Integer, ListIncidentsResponse>toEach(
+    Map<Integer, CompletableFuture<@Nullable ListIncidentsResponse>> reads =
+        Maps.toMap(
             request.getRangesList(),
             id ->
                 ranges
                     .find(id)
                     .orElseThrow(() -> RangeOwners.unavailable(id))
-                    .readAlerts(reads -> of(request.getNamespace(), reads.rules())))
-        .thenApply(parts -> {
-          for (int id : request.getRangesList()) {
-            if (!parts.containsKey(id)) {
-              throw RangeOwners.unavailable(id);
-            }
-          }
-          return ListRangeIncidentsResponse.newBuilder().setListed(merged(parts.values())).build();
-        });
+                    .readAlerts(alerts -> of(request.getNamespace(), alerts.rules())));
+    List<ListIncidentsResponse> parts = new ArrayList<>();
+    reads.forEach((id, read) -> parts.add(RangeOwners.served(id, await(read))));
+    return ListRangeIncidentsResponse.newBuilder().setListed(merged(parts)).build();
   }
 
   static ListIncidentsResponse of(NamespaceDefinition namespace, RuleStates states) {

@@ -12,7 +12,6 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.proto.v1.RangeStatus;
-import org.tallyring.shardserver.admin.RangeListing;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.peer.Calls;
@@ -77,7 +76,7 @@ record GrpcPeers(PeerChannels channels, PeerChannels heartbeats, PeerHandOffs ha
 
   @Override
   public CompletableFuture<List<RangeStatus>> listRanges(Member peer) {
-    return RangeListing.request(channels, peer);
+    return channels.listRanges(peer);
   }
 
   @Override

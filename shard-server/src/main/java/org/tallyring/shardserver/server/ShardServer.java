@@ -113,7 +113,7 @@ public final class ShardServer implements AutoCloseable {
             new ClusterAdmin(
                 shard.listing(),
                 shard.controller(),
-                journals.bookies(),
+                journals,
                 new StatusReports.Observer(
                     settings.cluster(),
                     settings.shardId(),

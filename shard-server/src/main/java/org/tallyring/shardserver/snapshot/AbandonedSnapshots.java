@@ -1,11 +1,10 @@
 package org.tallyring.shardserver.snapshot;
 
 import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.shardserver.coordination.ClusterView;
@@ -16,27 +15,24 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
  * when the members change. An outdated view can fail a snapshot in progress, but cannot delete a
  * complete one.
  */
-public final class AbandonedSnapshots {
+public final class AbandonedSnapshots implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AbandonedSnapshots.class);
 
   private final NamedSnapshots snapshots;
   private final String shardId;
   private final ClusterWatch watch;
-  private final Executor executor;
+  private volatile boolean closed;
 
   /** The incarnations at the last check; empty to check at the next view. */
   private volatile Set<Long> checked = Set.of();
 
-  /** The executor must allow blocking tasks. */
-  public AbandonedSnapshots(
-      NamedSnapshots snapshots, String shardId, ClusterWatch watch, Executor executor) {
+  public AbandonedSnapshots(NamedSnapshots snapshots, String shardId, ClusterWatch watch) {
     this.snapshots = snapshots;
     this.shardId = shardId;
     this.watch = watch;
-    this.executor = executor;
   }
 
-  /** Watches the cluster until the executor is shut down. */
+  /** Watches the cluster until it is closed. */
   public void start() {
     watch.listen(this::changed);
   }
@@ -45,13 +41,14 @@ public final class AbandonedSnapshots {
     Set<Long> before = checked;
     Set<Long> live = view.controller().equals(shardId) ? incarnations(view) : Set.of();
     checked = live;
-    if (!live.isEmpty() && !live.equals(before)) {
-      try {
-        executor.execute(this::check);
-      } catch (RejectedExecutionException stopping) {
-        // The next controller checks.
-      }
+    if (!closed && !live.isEmpty() && !live.equals(before)) {
+      Blocking.THREADS.execute(this::check);
     }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
   }
 
   private void check() {

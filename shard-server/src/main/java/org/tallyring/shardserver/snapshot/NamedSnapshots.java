@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.snapshot;
 
+import static org.tallyring.access.Blocking.await;
+
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
@@ -7,7 +9,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -15,14 +16,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.Blocking;
 import org.tallyring.access.SnapshotReference;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.namespace.LimitErrors;
+import org.tallyring.proto.v1.DeleteSnapshotRequest;
+import org.tallyring.proto.v1.DeleteSnapshotResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.JournalCut;
+import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -32,7 +37,6 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.namespace.AttributeChecks;
 import org.tallyring.shardserver.namespace.NameChecks;
-import org.tallyring.shardserver.peer.Calls;
 
 /**
  * The named snapshots of the cluster: records with the coordination service, which name their parts
@@ -76,20 +80,24 @@ public final class NamedSnapshots {
   }
 
   /** Lists all snapshots, sorted by name. */
-  List<SnapshotInfo> list() {
-    return all().stream()
-        .map(NamedSnapshots::info)
-        .sorted(
-            Comparator.comparing(SnapshotInfo::getName).thenComparing(SnapshotInfo::getNamespace))
-        .toList();
+  public ListSnapshotsResponse list() {
+    return ListSnapshotsResponse.newBuilder()
+        .addAllSnapshots(
+            all().stream()
+                .map(NamedSnapshots::info)
+                .sorted(
+                    Comparator.comparing(SnapshotInfo::getName)
+                        .thenComparing(SnapshotInfo::getNamespace))
+                .toList())
+        .build();
   }
 
   /** The records of all snapshots, complete or not. */
   List<NamedSnapshot> all() {
     List<CompletableFuture<Versioned<NamedSnapshot>>> reads =
-        Calls.mapStoreFailure(store.names()).join().stream().map(store::read).toList();
+        await(store.names()).stream().map(store::read).toList();
     return reads.stream()
-        .map(read -> Calls.mapStoreFailure(read).join())
+        .map(Blocking::await)
         .filter(stored -> stored.version() != Versioned.ABSENT)
         .map(Versioned::value)
         .toList();
@@ -111,7 +119,7 @@ public final class NamedSnapshots {
     SnapshotReference reference = SnapshotReference.parse(text);
     NameChecks.check("name", reference.name());
     String namespace = reference.namespace();
-    return Calls.mapStoreFailure(store.names()).join().stream()
+    return await(store.names()).stream()
         .filter(key -> SnapshotReference.parse(key).name().equals(reference.name()))
         .map(this::read)
         .filter(stored -> stored.version() != Versioned.ABSENT)
@@ -141,7 +149,7 @@ public final class NamedSnapshots {
   }
 
   private Versioned<NamedSnapshot> read(String key) {
-    return Calls.mapStoreFailure(store.read(key)).join();
+    return await(store.read(key));
   }
 
   private static String namespaceOf(Versioned<NamedSnapshot> stored) {
@@ -155,7 +163,7 @@ public final class NamedSnapshots {
 
   /** Rejects a new snapshot at the limit. An import is exempt, because it restores a backup. */
   void checkRoomFor(String name) {
-    if (Calls.mapStoreFailure(store.names()).join().size() >= MAX_SNAPSHOTS) {
+    if (await(store.names()).size() >= MAX_SNAPSHOTS) {
       throw LimitErrors.fixed(
           "snapshots",
           "cannot create snapshot %s: the cluster has reached its limit of %d snapshots. Delete one with `tally snapshot delete`"
@@ -253,33 +261,38 @@ public final class NamedSnapshots {
         store.compareAndSet(before, wanted), () -> read(wanted.getName()).value().equals(wanted));
   }
 
+  /** Waits for the outcome even if the caller leaves, because the cleanup depends on it. */
   private static boolean succeeds(CompletableFuture<?> change, BooleanSupplier applied) {
-    try {
-      Calls.mapStoreFailure(change).join();
-      return true;
-    } catch (CompletionException e) {
-      if (applied.getAsBoolean()) {
+    return Blocking.toCompletion(() -> {
+      try {
+        await(change);
         return true;
+      } catch (RuntimeException e) {
+        if (applied.getAsBoolean()) {
+          return true;
+        }
+        if (e instanceof ConflictException) {
+          return false;
+        }
+        throw e;
       }
-      if (Errors.unwrap(e) instanceof ConflictException) {
-        return false;
-      }
-      throw e;
-    }
+    });
   }
 
   /** Deletes a claimed snapshot, unless it was completed although the response was lost. */
   void discard(NamedSnapshot claimed) {
     try {
-      delete(claimed, /* evenIfComplete= */ false);
+      Blocking.runToCompletion(() -> delete(claimed, /* evenIfComplete= */ false));
     } catch (RuntimeException e) {
       logCleanupFailure(claimed.getName(), e);
     }
   }
 
   /** Deletes the snapshot that a {@link SnapshotReference} identifies, complete or not. */
-  void delete(String name) {
+  public DeleteSnapshotResponse delete(DeleteSnapshotRequest request) {
+    String name = request.getName();
     delete(single(name, matching(name)).value(), /* evenIfComplete= */ true);
+    return DeleteSnapshotResponse.getDefaultInstance();
   }
 
   private void delete(NamedSnapshot snapshot, boolean evenIfComplete) {

@@ -1,15 +1,13 @@
 package org.tallyring.shardserver.snapshot;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.protobuf.ByteString;
-import io.grpc.stub.ServerCallStreamObserver;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.BackUpRangeRequest;
 import org.tallyring.proto.v1.BackUpRangeResponse;
@@ -22,65 +20,29 @@ import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.term.CapturedNamespace;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
-import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.OwnerCalls;
 import org.tallyring.shardserver.peer.RangeOwners;
-import org.tallyring.shardserver.peer.StreamRelay;
-import org.tallyring.topology.range.RangeTable;
+import org.tallyring.shardserver.peer.ResponseWriter;
 
 /**
- * Serves BackUpRange on the range's owner, and forwards it from other shards. The owner pins the
- * range's history files while it streams them.
+ * Serves BackUpRange on the range's owner, which pins the range's history files while it streams
+ * them. Blocks.
  */
 public final class RangeBackups {
 
-  private final RangeTable table;
   private final ShardRanges ranges;
-  private final RangeOwners owners;
   private final NamespaceDirectory namespaces;
-  private final PeerChannels peers;
-  private final Executor executor;
 
-  /**
-   * Creates the handler.
-   *
-   * @param executor must provide a thread per task
-   */
-  public RangeBackups(
-      RangeTable table,
-      ShardRanges ranges,
-      RangeOwners owners,
-      NamespaceDirectory namespaces,
-      PeerChannels peers,
-      Executor executor) {
-    this.table = table;
+  public RangeBackups(ShardRanges ranges, NamespaceDirectory namespaces) {
     this.ranges = ranges;
-    this.owners = owners;
     this.namespaces = namespaces;
-    this.peers = peers;
-    this.executor = executor;
   }
 
-  /** Starts a call. It must run before the gRPC handler returns. */
-  public void begin(
-      BackUpRangeRequest request, ServerCallStreamObserver<BackUpRangeResponse> call) {
-    int rangeId = request.getRangeId();
-    RangeOwners.checkRange(rangeId, table.rangeCount());
-    Optional<RangeHandle> held =
-        ranges.find(rangeId).filter(range -> range.state() == RangeState.SERVING);
-    if (held.isPresent()) {
-      PacedCall.run(call, executor, paced -> send(request, held.get(), paced));
-      return;
-    }
-    Member owner = owners.peerServing(rangeId).orElseThrow(() -> RangeOwners.unavailable(rangeId));
-    peers.adminStreams(owner.getAddress()).backUpRange(request, new StreamRelay<>(call));
-  }
-
-  private void send(
-      BackUpRangeRequest request, RangeHandle range, PacedCall<BackUpRangeResponse> call) {
-    Transfer transfer = new Transfer(request, range, call);
+  public void send(BackUpRangeRequest request, ResponseWriter<BackUpRangeResponse> responses) {
+    RangeHandle range = RangeOwners.requireServing(request.getRangeId(), ranges);
+    Transfer transfer = new Transfer(request, range, responses);
     transfer.send(
         NamespaceRevision.newBuilder()
             .setName(request.getNamespace().isEmpty() ? Namespaces.DEFAULT : request.getNamespace())
@@ -96,20 +58,23 @@ public final class RangeBackups {
   private NamespaceDefinition definitionOf(NamespaceRevision expected) {
     Predicate<NamespaceDefinition> matches =
         each -> each.getUid() == expected.getUid() && each.getRevision() == expected.getRevision();
-    NamespaceDefinition seen = namespaces.find(expected.getName(), List.of()).join();
-    return namespaces.expect(seen, matches).join();
+    NamespaceDefinition seen = await(namespaces.find(expected.getName(), List.of()));
+    return await(namespaces.expect(seen, matches));
   }
 
   /** Sends the namespaces of one call. */
   private final class Transfer {
 
     private final RangeHandle range;
-    private final PacedCall<BackUpRangeResponse> call;
+    private final ResponseWriter<BackUpRangeResponse> responses;
     private final Set<HistoryFile> known;
 
-    Transfer(BackUpRangeRequest request, RangeHandle range, PacedCall<BackUpRangeResponse> call) {
+    Transfer(
+        BackUpRangeRequest request,
+        RangeHandle range,
+        ResponseWriter<BackUpRangeResponse> responses) {
       this.range = range;
-      this.call = call;
+      this.responses = responses;
       this.known = new HashSet<>(request.getKnownFilesList());
     }
 
@@ -124,7 +89,7 @@ public final class RangeBackups {
         if (cut == null) {
           throw RangeOwners.unavailable(range.rangeId());
         }
-        call.send(
+        write(
             BackUpRangeResponse.newBuilder()
                 .setKeys(cut.keys())
                 .setUpTo(RangeSnapshots.reached(ranges, range, cut))
@@ -132,8 +97,7 @@ public final class RangeBackups {
         CapturedSnapshot state = cut.state();
         if (state != null) {
           state.write(chunk ->
-              call.send(
-                  BackUpRangeResponse.newBuilder().setState(ByteString.copyFrom(chunk)).build()));
+              write(BackUpRangeResponse.newBuilder().setState(ByteString.copyFrom(chunk)).build()));
           state.files().forEach(this::sendFile);
         }
       } catch (HistoryException e) {
@@ -153,14 +117,18 @@ public final class RangeBackups {
 
     private void sendFile(long id) {
       HistoryFile file = ranges.history().describe(id);
-      call.send(BackUpRangeResponse.newBuilder().setFile(file).build());
+      write(BackUpRangeResponse.newBuilder().setFile(file).build());
       if (known.add(file)) {
         ranges.history().copy(id, this::sendData);
       }
     }
 
+    private void write(BackUpRangeResponse message) {
+      responses.send(message, OwnerCalls.STALL_LIMIT);
+    }
+
     private void sendData(byte[] data) {
-      call.send(BackUpRangeResponse.newBuilder().setFileData(ByteString.copyFrom(data)).build());
+      write(BackUpRangeResponse.newBuilder().setFileData(ByteString.copyFrom(data)).build());
     }
   }
 }

@@ -1,10 +1,16 @@
 package org.tallyring.shardserver.snapshot;
 
+import static org.tallyring.access.Blocking.await;
+
 import io.grpc.Context;
 import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
@@ -31,7 +37,7 @@ import org.tallyring.shardserver.ownership.term.CapturedNamespace;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.RangeOwners;
 
-/** Implements the range owner's part of creating and restoring named snapshots. */
+/** Implements the range owner's part of creating and restoring named snapshots. Blocks. */
 public final class RangeSnapshots {
 
   /** The snapshot chunk size. A chunk must fit in a message and in a journal entry. */
@@ -45,7 +51,7 @@ public final class RangeSnapshots {
   private final ShardRanges ranges;
   private final RangeOwners owners;
   private final NamedSnapshots snapshots;
-  private CompletableFuture<?> lastCut = CompletableFuture.completedFuture(null);
+  private final Lock turn = new ReentrantLock(/* fair= */ true);
 
   public RangeSnapshots(ShardRanges ranges, RangeOwners owners, NamedSnapshots snapshots) {
     this.ranges = ranges;
@@ -57,35 +63,36 @@ public final class RangeSnapshots {
    * Captures a namespace of a range and writes it to the archive, unless the current call is
    * cancelled first. Ranges take turns, because a captured state holds heap and pins ledgers.
    */
-  public synchronized CompletableFuture<CutNamespaceResponse> cut(CutNamespaceRequest request) {
-    Context call = Context.current();
-    CompletableFuture<CutNamespaceResponse> stored =
-        lastCut.handle((before, failure) -> request).thenCompose(turn -> capture(turn, call));
-    lastCut = stored;
-    return stored;
+  public CutNamespaceResponse cut(CutNamespaceRequest request) {
+    turn.lock();
+    try {
+      Blocking.checkCancelled();
+      return capture(request);
+    } finally {
+      turn.unlock();
+    }
   }
 
-  private CompletableFuture<CutNamespaceResponse> capture(
-      CutNamespaceRequest request, Context call) {
+  /** Its waits ignore a cancellation, because the pin and the turn must outlast the work. */
+  private CutNamespaceResponse capture(CutNamespaceRequest request) {
     RangeHandle range = owned(request.getRangeId());
-    RangeJournal.Pin pin = RangeOwners.served(range.rangeId(), range.pin());
-    return range
-        .capture(
-            request.getNamespace(),
-            engine ->
-                engine.snapshots().captureNamespace(request.getNamespace().getUid(), CHUNK_BYTES))
-        .thenApplyAsync(
-            cut -> {
-              if (cut == null) {
-                throw RangeOwners.unavailable(request.getRangeId());
-              }
-              return CutNamespaceResponse.newBuilder()
-                  .setUpTo(reached(ranges, range, cut))
-                  .setPart(store(request, cut, call))
-                  .build();
-            },
-            ranges.scanner())
-        .whenComplete((part, failure) -> pin.close());
+    long uid = request.getNamespace().getUid();
+    try (RangeJournal.Pin _ = RangeOwners.served(range.rangeId(), range.pin())) {
+      CapturedNamespace cut =
+          RangeOwners.served(
+              range.rangeId(),
+              range
+                  .capture(
+                      request.getNamespace(),
+                      engine -> engine.snapshots().captureNamespace(uid, CHUNK_BYTES))
+                  .join());
+      JournalPosition upTo = reached(ranges, range, cut);
+      // Encoding a range takes too long for a virtual thread.
+      Executor scanner = Context.current().fixedContextExecutor(ranges.scanner());
+      NamedSnapshotPart part =
+          CompletableFuture.supplyAsync(() -> store(request, cut), scanner).join();
+      return CutNamespaceResponse.newBuilder().setUpTo(upTo).setPart(part).build();
+    }
   }
 
   /** The last journal entry that a capture includes. Blocks. */
@@ -99,8 +106,7 @@ public final class RangeSnapshots {
     return RangeOwners.served(range.rangeId(), position).cursor(0).getEntry();
   }
 
-  private NamedSnapshotPart store(
-      CutNamespaceRequest request, CapturedNamespace cut, Context call) {
+  private NamedSnapshotPart store(CutNamespaceRequest request, CapturedNamespace cut) {
     int rangeId = request.getRangeId();
     if (cut.revision() > request.getNamespace().getRevision()) {
       throw NamedSnapshots.conflict("namespace " + request.getNamespace().getName());
@@ -117,9 +123,7 @@ public final class RangeSnapshots {
     SnapshotArchive.PartWriter writer = createPart(request, cut.epoch());
     try {
       state.write(chunk -> {
-        if (call.isCancelled()) {
-          throw PacedCall.cancellation();
-        }
+        Blocking.checkCancelled();
         writer.append(chunk);
       });
       return part.setLedger(writer.finish(cut.upTo())).build();
@@ -154,7 +158,7 @@ public final class RangeSnapshots {
   }
 
   /** Journals one piece of the data to restore into a range. */
-  public CompletableFuture<StageNamespaceResponse> stage(StageNamespaceRequest request) {
+  public StageNamespaceResponse stage(StageNamespaceRequest request) {
     int bytes = request.getPiece().getSerializedSize();
     if (bytes > MAX_STAGED_BYTES) {
       throw Errors.invalid(
@@ -166,25 +170,22 @@ public final class RangeSnapshots {
     int rangeId = request.getRangeId();
     long uid = request.getPiece().getNamespaceUid();
     long sequence = request.getPiece().getSequence();
-    return owned(rangeId)
-        .append(
-            JournalEntry.newBuilder().setNamespaceRestored(request.getPiece()).build(),
-            engine -> engine.reads().restoredUpTo(uid))
-        .thenApply(restoredUpTo -> {
-          if (RangeOwners.served(rangeId, restoredUpTo) < sequence) {
-            throw Errors.of(
-                Code.FAILED_PRECONDITION,
-                ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
-                "cannot apply the snapshot to range "
-                    + rangeId
-                    + ": its counts do not match the metrics of its namespace");
-          }
-          return StageNamespaceResponse.getDefaultInstance();
-        });
+    JournalEntry entry = JournalEntry.newBuilder().setNamespaceRestored(request.getPiece()).build();
+    Long restoredUpTo =
+        await(owned(rangeId).append(entry, engine -> engine.reads().restoredUpTo(uid)));
+    if (RangeOwners.served(rangeId, restoredUpTo) < sequence) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
+          "cannot apply the snapshot to range "
+              + rangeId
+              + ": its counts do not match the metrics of its namespace");
+    }
+    return StageNamespaceResponse.getDefaultInstance();
   }
 
   /** Activates or discards the staged data. */
-  public CompletableFuture<SettleNamespaceResponse> settle(SettleNamespaceRequest request) {
+  public SettleNamespaceResponse settle(SettleNamespaceRequest request) {
     int rangeId = request.getRangeId();
     JournalEntry.Builder entry = JournalEntry.newBuilder();
     if (request.hasNamespace()) {
@@ -198,17 +199,16 @@ public final class RangeSnapshots {
   }
 
   /** Journals that a snapshot is complete, which emits its event. */
-  public CompletableFuture<AnnounceSnapshotResponse> announce(AnnounceSnapshotRequest request) {
+  public AnnounceSnapshotResponse announce(AnnounceSnapshotRequest request) {
     return append(
         request.getRangeId(),
         JournalEntry.newBuilder().setSnapshotCompleted(request.getSnapshot()),
         AnnounceSnapshotResponse.getDefaultInstance());
   }
 
-  private <T> CompletableFuture<T> append(int rangeId, JournalEntry.Builder entry, T response) {
-    return owned(rangeId)
-        .append(entry.build(), engine -> response)
-        .thenApply(done -> RangeOwners.served(rangeId, done));
+  private <T> T append(int rangeId, JournalEntry.Builder entry, T response) {
+    return RangeOwners.served(
+        rangeId, await(owned(rangeId).append(entry.build(), engine -> response)));
   }
 
   private RangeHandle owned(int rangeId) {

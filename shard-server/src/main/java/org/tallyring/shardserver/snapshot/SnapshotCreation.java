@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
@@ -16,7 +15,6 @@ import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SnapshotCompleted;
 import org.tallyring.proto.namespace.Lineage;
-import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.JournalPosition;
@@ -25,6 +23,7 @@ import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.peer.ResponseWriter;
 import org.tallyring.topology.range.RangeTable;
 
 /** Creates named snapshots by having each range's owner capture its part. Blocks. */
@@ -52,12 +51,11 @@ public final class SnapshotCreation {
     this.clock = clock;
   }
 
-  /** Creates a snapshot and reports progress. Cancelling the current gRPC context discards it. */
-  void create(CreateSnapshotRequest request, Consumer<CreateSnapshotResponse> progress) {
+  /** Creates a snapshot and reports progress. Cancelling the call discards it. */
+  public void create(
+      CreateSnapshotRequest request, ResponseWriter<CreateSnapshotResponse> responses) {
     NameChecks.check("name", request.getName());
-    String name = request.getNamespace();
-    NamespaceDefinition namespace =
-        namespaces.findStored(name.isEmpty() ? Namespaces.DEFAULT : name).join().value();
+    NamespaceDefinition namespace = namespaces.findStored(request.getNamespace());
     snapshots.checkRoomFor(request.getName());
     NamedSnapshot claimed =
         snapshots.claim(
@@ -85,11 +83,10 @@ public final class SnapshotCreation {
                 owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut));
             positions[range] = stored.getUpTo();
             parts.add(stored.getPart());
-            progress.accept(progress(parts.size()).build());
+            responses.sendProgress(progress(parts.size()).build());
           });
       // A range that has dropped the namespace meanwhile returns an empty part.
-      if (namespaces.findStored(namespace.getName()).join().value().getUid()
-          != namespace.getUid()) {
+      if (namespaces.findStored(namespace.getName()).getUid() != namespace.getUid()) {
         throw NamedSnapshots.conflict("namespace " + namespace.getName());
       }
       List<NamedSnapshotPart> ordered = new ArrayList<>(parts);
@@ -98,7 +95,8 @@ public final class SnapshotCreation {
           snapshots.complete(
               claimed, ordered, Lineage.cut(snapshots.clusterId(), List.of(positions)));
       announce(NamedSnapshots.info(done));
-      progress.accept(progress(ordered.size()).setSnapshot(NamedSnapshots.info(done)).build());
+      responses.sendProgress(
+          progress(ordered.size()).setSnapshot(NamedSnapshots.info(done)).build());
     } catch (RuntimeException e) {
       snapshots.discard(claimed);
       throw e;

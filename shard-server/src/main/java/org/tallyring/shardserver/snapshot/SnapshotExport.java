@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.snapshot;
 
 import com.google.protobuf.ByteString;
+import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.PortableBlock;
@@ -8,21 +9,25 @@ import org.tallyring.proto.internal.v1.PortableChunk;
 import org.tallyring.proto.internal.v1.PortableHeader;
 import org.tallyring.proto.v1.ExportSnapshotRequest;
 import org.tallyring.proto.v1.ExportSnapshotResponse;
+import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.peer.ResponseWriter;
 
 /** Exports named snapshots in the portable format. Blocks. */
-final class SnapshotExport {
+public final class SnapshotExport {
 
   /** The version of the portable format. */
   static final int FORMAT = 1;
 
   private final NamedSnapshots snapshots;
 
-  SnapshotExport(NamedSnapshots snapshots) {
+  public SnapshotExport(NamedSnapshots snapshots) {
     this.snapshots = snapshots;
   }
 
   /** Sends all blocks. */
-  void export(ExportSnapshotRequest request, PacedCall<ExportSnapshotResponse> call) {
+  public void export(
+      ExportSnapshotRequest request, ResponseWriter<ExportSnapshotResponse> responses) {
+    Consumer<ExportSnapshotResponse> send = block -> responses.send(block, OwnerCalls.STALL_LIMIT);
     NamedSnapshot snapshot = snapshots.find(request.getName());
     PortableHeader.Builder header =
         PortableHeader.newBuilder()
@@ -33,7 +38,7 @@ final class SnapshotExport {
             .setCreatedAtMillis(snapshot.getCreatedAtMillis());
     snapshot.getPartsList().forEach(part -> header.addPartKeys(part.getKeys()));
     int total = snapshot.getPartsCount();
-    call.send(block(PortableBlock.newBuilder().setHeader(header), 0, total));
+    send.accept(block(PortableBlock.newBuilder().setHeader(header), 0, total));
     int done = 0;
     for (NamedSnapshotPart part : snapshot.getPartsList()) {
       done++;
@@ -44,7 +49,7 @@ final class SnapshotExport {
             .read(
                 part.getLedger(),
                 chunk ->
-                    call.send(
+                    send.accept(
                         block(
                             PortableBlock.newBuilder()
                                 .setChunk(

@@ -6,6 +6,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -21,16 +22,17 @@ import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
+import org.tallyring.shardserver.peer.RequestReader;
+import org.tallyring.shardserver.peer.ResponseWriter;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Imports a portable snapshot as a named snapshot. Blocks. Serves one call, on one thread at a
- * time.
+ * Imports a portable snapshot as a named snapshot. Blocks. Serves one call.
  *
  * <p>Each chunk is validated by splitting it as a restore would and discarding the output, so that
  * an unrestorable snapshot is rejected on import.
  */
-final class SnapshotImport {
+public final class SnapshotImport {
 
   private static final RangeTable VALIDATION_TABLE = new RangeTable(1);
 
@@ -47,11 +49,25 @@ final class SnapshotImport {
   private long blocks;
   private boolean done;
 
-  SnapshotImport(NamedSnapshots snapshots) {
+  public SnapshotImport(NamedSnapshots snapshots) {
     this.snapshots = snapshots;
   }
 
-  ImportSnapshotResponse receive(ImportSnapshotRequest request) {
+  /** Requests each block only after the previous one is stored. */
+  public void run(
+      ImportSnapshotRequest first,
+      RequestReader<ImportSnapshotRequest> further,
+      ResponseWriter<ImportSnapshotResponse> responses) {
+    try {
+      for (var block = Optional.of(first); block.isPresent(); block = further.read()) {
+        responses.sendProgress(receive(block.get()));
+      }
+    } finally {
+      abandon();
+    }
+  }
+
+  private ImportSnapshotResponse receive(ImportSnapshotRequest request) {
     PortableBlock block;
     try {
       block = PortableBlock.parseFrom(request.getBlock());
@@ -140,7 +156,7 @@ final class SnapshotImport {
   }
 
   /** Discards the stored data unless the import is complete. */
-  void abandon() {
+  private void abandon() {
     NamedSnapshot begun = claimed;
     if (begun != null && !done) {
       done = true;

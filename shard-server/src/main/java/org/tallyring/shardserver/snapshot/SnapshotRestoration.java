@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.snapshot;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status.Code;
 import java.security.SecureRandom;
@@ -8,8 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
@@ -26,8 +30,8 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.namespace.NameChecks;
 import org.tallyring.shardserver.namespace.NamespaceEditor;
-import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.OwnerCalls;
+import org.tallyring.shardserver.peer.ResponseWriter;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -72,8 +76,9 @@ public final class SnapshotRestoration {
     this.owners = owners;
   }
 
-  /** Restores a snapshot and reports progress. */
-  void restore(RestoreSnapshotRequest request, Consumer<RestoreSnapshotResponse> progress) {
+  /** Restores a snapshot and reports progress. Once begun, it continues if the caller leaves. */
+  public void restore(
+      RestoreSnapshotRequest request, ResponseWriter<RestoreSnapshotResponse> responses) {
     InlineNamespace inline = request.getContent().isEmpty() ? null : checkedContent(request);
     NamedSnapshot snapshot =
         inline == null
@@ -89,7 +94,17 @@ public final class SnapshotRestoration {
             : request.getNamespace();
     NameChecks.check("namespace", name);
     snapshots.requireFormat(snapshot.getNamespace());
-    Versioned<NamespaceDefinition> stored = Calls.mapStoreFailure(namespaces.read(name)).join();
+    Versioned<NamespaceDefinition> stored = await(namespaces.read(name));
+    Blocking.runToCompletion(
+        () -> replace(name, stored, snapshot, inline, responses::sendProgress));
+  }
+
+  private void replace(
+      String name,
+      Versioned<NamespaceDefinition> stored,
+      NamedSnapshot snapshot,
+      @Nullable InlineNamespace inline,
+      Consumer<RestoreSnapshotResponse> progress) {
     NamespaceDefinition wanted =
         withOrigin(wanted(snapshot.getNamespace(), name, stored), snapshot);
     long keys;
@@ -223,19 +238,17 @@ public final class SnapshotRestoration {
 
   /** Points the namespace name to the new uid. */
   private void change(Versioned<NamespaceDefinition> stored, NamespaceDefinition wanted) {
-    Calls.mapStoreFailure(
-            namespaces
-                .compareAndSet(stored.version(), wanted)
-                .exceptionallyCompose(failure ->
-                    namespaces
-                        .read(wanted.getName())
-                        .thenApply(now -> {
-                          if (now.value().getUid() != wanted.getUid()) {
-                            throw NamedSnapshots.conflict("namespace " + wanted.getName());
-                          }
-                          return now;
-                        })))
-        .join();
+    try {
+      await(namespaces.compareAndSet(stored.version(), wanted));
+    } catch (RuntimeException conflictOrInDoubt) {
+      if (!isStored(wanted)) {
+        throw NamedSnapshots.conflict("namespace " + wanted.getName());
+      }
+    }
+  }
+
+  private boolean isStored(NamespaceDefinition wanted) {
+    return await(namespaces.read(wanted.getName())).value().getUid() == wanted.getUid();
   }
 
   private void settle(NamespaceDefinition wanted) {
@@ -251,7 +264,7 @@ public final class SnapshotRestoration {
   /** Discards the staged data, unless the switch succeeded and only its response was lost. */
   private void discardUnlessStored(NamespaceDefinition wanted) {
     try {
-      if (namespaces.read(wanted.getName()).join().value().getUid() == wanted.getUid()) {
+      if (isStored(wanted)) {
         return;
       }
       owners.forEach(

@@ -1,19 +1,18 @@
 package org.tallyring.shardserver.status;
 
+import static org.tallyring.access.Blocking.await;
+
 import io.grpc.Status;
 import io.grpc.Status.Code;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.Member;
-import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
@@ -22,19 +21,18 @@ import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.RegisteredBookies;
-import org.tallyring.shardserver.peer.Calls;
-import org.tallyring.shardserver.peer.PeerChannels;
+import org.tallyring.shardserver.peer.ShardParts;
 
 /**
  * Collects the observations for a status. Each source may fail or hang, since that is when a status
- * is needed. Thread-safe and non-blocking.
+ * is needed. Blocks.
  */
 public final class StatusReports {
 
   private static final long TIMEOUT_SECONDS = 3;
 
   /** How long nodes have to report their voters, which saves a TLS handshake for each probe. */
-  private static final long VOTER_REPORT_MILLIS = 400;
+  private static final Duration VOTER_REPORT_WAIT = Duration.ofMillis(400);
 
   /** The shard that collects. */
   public record Observer(
@@ -46,55 +44,54 @@ public final class StatusReports {
 
   private final Observer observer;
   private final Coordination coordination;
-  private final PeerChannels peers;
+
   private final RegisteredBookies bookies;
   private final InstantSource clock;
 
   public StatusReports(
       Observer observer,
       Coordination coordination,
-      PeerChannels peers,
       RegisteredBookies bookies,
       InstantSource clock) {
     this.observer = observer;
     this.coordination = coordination;
-    this.peers = peers;
+
     this.bookies = bookies;
     this.clock = clock;
   }
 
-  public CompletableFuture<GetStatusResponse> read(GetStatusRequest request) {
-    if (request.getLocalOnly()) {
-      return CompletableFuture.completedFuture(
-          observer.localStatus.get().toBuilder()
-              .addAllServingVoters(coordination.servingLocally())
-              .build());
-    }
+  /** What only this shard knows. */
+  public GetStatusResponse part(GetStatusRequest request) {
+    return observer.localStatus.get().toBuilder()
+        .addAllServingVoters(coordination.servingLocally())
+        .build();
+  }
+
+  public GetStatusResponse merge(
+      GetStatusRequest request, ShardParts<GetStatusRequest, GetStatusResponse> parts) {
     ClusterView view = coordination.watch().view();
-    CompletableFuture<Map<String, GetStatusResponse>> reports =
-        Calls.toEach(
-            view.members().keySet(), id -> query(Objects.requireNonNull(view.members().get(id))));
-    CompletableFuture<Map<String, Boolean>> zooKeeper =
-        reports
-            .thenApply(StatusReports::servingVoters)
-            .completeOnTimeout(Set.of(), VOTER_REPORT_MILLIS, TimeUnit.MILLISECONDS)
-            .thenCompose(coordination::probeServers);
-    CompletableFuture<List<Bookie>> listed = listBookies();
-    CompletableFuture<Map<String, DiskSpace>> disks = listed.thenCompose(bookies::disks);
-    return CompletableFuture.allOf(reports, zooKeeper, disks)
-        .thenApply(done ->
-            new Observations(
-                observer.shardId,
-                observer.standalone,
-                clock.millis(),
-                view,
-                isConnected(),
-                reports.join(),
-                listed.join(),
-                disks.join(),
-                zooKeeper.join(),
-                observer.probation.get()))
-        .thenApply(seen -> SurvivalCheck.addTo(Diagnosis.of(observer.cluster, seen), seen));
+    var reports =
+        Blocking.fork(
+            () -> parts.from(id -> true, request, TIMEOUT_SECONDS, StatusReports::ifAlive));
+    var listed = Blocking.fork(this::listBookies);
+    var disks = Blocking.fork(() -> await(bookies.disks(await(listed))));
+    Set<String> voters = servingVoters(Blocking.awaitOr(reports, VOTER_REPORT_WAIT, Map.of()));
+    Map<String, Boolean> zooKeeper = await(coordination.probeServers(voters));
+    Map<String, GetStatusResponse> byShard = await(reports);
+    Map<String, DiskSpace> byBookie = await(disks);
+    Observations seen =
+        new Observations(
+            observer.shardId,
+            observer.standalone,
+            clock.millis(),
+            view,
+            isConnected(),
+            byShard,
+            await(listed),
+            byBookie,
+            zooKeeper,
+            observer.probation.get());
+    return SurvivalCheck.addTo(Diagnosis.of(observer.cluster, seen), seen);
   }
 
   private static Set<String> servingVoters(Map<String, GetStatusResponse> reports) {
@@ -107,25 +104,16 @@ public final class StatusReports {
     return coordination.sessionState() == SessionState.CONNECTED;
   }
 
-  private CompletableFuture<List<Bookie>> listBookies() {
+  private List<Bookie> listBookies() {
     return isConnected()
-        ? bookies
-            .list()
-            .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .exceptionally(failure -> List.of())
-        : CompletableFuture.completedFuture(List.of());
+        ? Blocking.awaitOr(bookies.list(), Duration.ofSeconds(TIMEOUT_SECONDS), List.of())
+        : List.of();
   }
 
-  /** Completes with null if the shard does not respond. A shard at its call limit is alive. */
-  private CompletableFuture<@Nullable GetStatusResponse> query(Member shard) {
-    GetStatusRequest request = GetStatusRequest.newBuilder().setLocalOnly(true).build();
-    CompletableFuture<GetStatusResponse> report =
-        shard.getId().equals(observer.shardId)
-            ? read(request)
-            : peers.call(shard, AdminServiceGrpc.getGetStatusMethod(), request, TIMEOUT_SECONDS);
-    return report.handle((status, failure) ->
-        failure != null && Status.fromThrowable(failure).getCode() == Code.RESOURCE_EXHAUSTED
-            ? GetStatusResponse.getDefaultInstance()
-            : status);
+  /** A shard at its call limit is alive. Any other failure omits its report. */
+  private static @Nullable GetStatusResponse ifAlive(RuntimeException failure) {
+    return Status.fromThrowable(failure).getCode() == Code.RESOURCE_EXHAUSTED
+        ? GetStatusResponse.getDefaultInstance()
+        : null;
   }
 }

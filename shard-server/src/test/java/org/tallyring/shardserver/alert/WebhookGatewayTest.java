@@ -73,7 +73,7 @@ class WebhookGatewayTest {
 
   private TestWebhookResponse test(Webhook webhook) {
     NamespaceDefinition namespace = NamespaceDefinition.newBuilder().setUid(Crossings.UID).build();
-    return shards.get(1).test(namespace, webhook, KEY, 0).join();
+    return shards.get(1).test(namespace, webhook, KEY, 0);
   }
 
   @Test

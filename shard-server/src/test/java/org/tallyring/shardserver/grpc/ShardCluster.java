@@ -59,7 +59,6 @@ import org.tallyring.shardserver.engine.EngineReads;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.RangeLoops;
@@ -213,9 +212,9 @@ public final class ShardCluster {
             "test",
             new ShardRouting("main", context, held, connection, peers, scheduler),
             new ClusterAdmin(
-                new RangeListing(id, connection, held, peer -> RangeListing.request(peers, peer)),
+                new RangeListing(id, connection, held, peers::listRanges),
                 dryRun -> rebalance(id, dryRun),
-                RegisteredBookies.NONE,
+                journals,
                 new StatusReports.Observer(
                     "test", id, false, GetStatusResponse::getDefaultInstance, Map::of)),
             archive,

@@ -9,7 +9,6 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,29 +48,29 @@ class ThresholdRulesTest {
     shop.addMetricsBuilder().setName("hits").getSlidingWindowBuilder().setHorizonMillis(600_000);
     shop.addMetricsBuilder().setName("users").getDistinctBuilder();
     shop.addMetricsBuilder().setName("best").getHeavyHittersBuilder();
-    editor.create(shop.build()).join();
+    editor.create(shop.build());
   }
 
   private NamespaceDefinition shop() {
     return store.read("shop").join().value();
   }
 
-  private static Throwable failureOf(Callable<CompletableFuture<?>> call) {
-    return Errors.unwrap(catchThrowable(() -> call.call().join()));
+  private static Throwable failureOf(Callable<?> call) {
+    return catchThrowable(call::call);
   }
 
   @Test
   void addingReplacingAndRemovingARuleEachRaiseTheRevision() {
-    editor.setRule("shop", rule("a").build()).join();
-    editor.setRule("shop", rule("b").build()).join();
-    NamespaceDefinition replaced = editor.setRule("shop", rule("a").setLimit(5).build()).join();
+    editor.setRule("shop", rule("a").build());
+    editor.setRule("shop", rule("b").build());
+    NamespaceDefinition replaced = editor.setRule("shop", rule("a").setLimit(5).build());
 
     assertThat(replaced.getRulesList())
         .containsExactly(rule("a").setLimit(5).build(), rule("b").build());
     assertThat(replaced.getRevision()).isEqualTo(4);
-    assertThat(editor.setRule("shop", rule("b").build()).join()).isEqualTo(replaced);
+    assertThat(editor.setRule("shop", rule("b").build())).isEqualTo(replaced);
 
-    NamespaceDefinition removed = editor.deleteRule("shop", "a").join();
+    NamespaceDefinition removed = editor.deleteRule("shop", "a");
     assertThat(removed.getRulesList()).containsExactly(rule("b").build());
     assertThat(removed.getRevision()).isEqualTo(5);
   }
@@ -92,16 +91,16 @@ class ThresholdRulesTest {
                 .hasMessageContaining(expected));
 
     ThresholdRule valid = span.setTotal(true).setBelowPercent(50).clearLimit().build();
-    assertThat(editor.setRule("shop", valid).join().getRulesList()).containsExactly(valid);
+    assertThat(editor.setRule("shop", valid).getRulesList()).containsExactly(valid);
   }
 
   @Test
   void labelFiltersAreValidated() {
     MetricDefinition.Builder sales =
         MetricDefinition.newBuilder().setName("sales").addLabels("country");
-    editor.addMetric("shop", sales.build()).join();
+    editor.addMetric("shop", sales.build());
     sales.setName("buyers").getDistinctBuilder();
-    editor.addMetric("shop", sales.build()).join();
+    editor.addMetric("shop", sales.build());
 
     assertThat(failureOf(() -> setFiltered("clicks", "country=DE")))
         .hasMessageContaining("only a fixed_window metric with labels");
@@ -116,10 +115,10 @@ class ThresholdRulesTest {
     assertThat(failureOf(() -> setFiltered("sales", "country!=DE,".repeat(99) + "country=FR")))
         .hasMessageContaining("at most 1024");
 
-    assertThat(setFiltered("sales", "country=DE").join().getRules(0).getWhereList()).hasSize(1);
+    assertThat(setFiltered("sales", "country=DE").getRules(0).getWhereList()).hasSize(1);
   }
 
-  private CompletableFuture<NamespaceDefinition> setFiltered(String metric, String where) {
+  private NamespaceDefinition setFiltered(String metric, String where) {
     return editor.setRule(
         "shop", rule("a").setMetric(metric).addAllWhere(FilterText.parse(where)).build());
   }
@@ -129,9 +128,9 @@ class ThresholdRulesTest {
     NamespaceDefinition.Builder news = NamespaceDefinition.newBuilder().setName("news");
     news.addWebhooksBuilder().setName("pager").setUrl("http://127.0.0.1:1/").addRules("a");
     assertThat(failureOf(() -> editor.create(news.build()))).hasMessageContaining("webhook.rules");
-    editor.create(news.addRules(rule("a")).build()).join();
+    editor.create(news.addRules(rule("a")).build());
 
-    NamespaceDefinition stored = editor.deleteRule("news", "a").join();
+    NamespaceDefinition stored = editor.deleteRule("news", "a");
 
     assertThat(stored.getWebhooks(0).getRulesList()).containsExactly("a");
     assertThatCode(() -> NamespaceEditor.check(stored)).doesNotThrowAnyException();
@@ -142,7 +141,7 @@ class ThresholdRulesTest {
     NamespaceDefinition wanted =
         NamespaceDefinition.newBuilder().setName("news").addRules(rule("a")).build();
 
-    assertThat(editor.create(wanted).join().getRulesList()).containsExactly(rule("a").build());
+    assertThat(editor.create(wanted).getRulesList()).containsExactly(rule("a").build());
     assertThat(
             Errors.reasonOf(
                 failureOf(() ->
@@ -219,13 +218,13 @@ class ThresholdRulesTest {
             rule("e").clearWindow().setMetric("hits").setSpanMillis(600_000),
             rule("f").setMetric("hits").setWindow(Window.WINDOW_ALL),
             rule("g").setMetric("users"))) {
-      assertThat(editor.setRule("shop", rule.build()).join().getRulesList()).contains(rule.build());
+      assertThat(editor.setRule("shop", rule.build()).getRulesList()).contains(rule.build());
     }
   }
 
   @Test
   void rejectsASwapThatConflictsWithARule() {
-    editor.setRule("shop", rule("a").clearWindow().setSpanMillis(60_000).build()).join();
+    editor.setRule("shop", rule("a").clearWindow().setSpanMillis(60_000).build());
     NamespaceDefinition before = shop();
     MetricDefinition.Builder users = MetricDefinition.newBuilder().setName("clicks");
     users.getDistinctBuilder();
@@ -242,7 +241,7 @@ class ThresholdRulesTest {
   @Test
   void thereAreAtMostSixtyFourRules() {
     for (int i = 0; i < 64; i++) {
-      editor.setRule("shop", rule("r" + i).build()).join();
+      editor.setRule("shop", rule("r" + i).build());
     }
 
     assertThat(Errors.reasonOf(failureOf(() -> editor.setRule("shop", rule("more").build()))))
@@ -263,19 +262,19 @@ class ThresholdRulesTest {
   void spellingOutTheDefaultsOfARuleChangesNothing() {
     ThresholdRule total = rule("a").setTotal(true).build();
     ThresholdRule spike = rule("b").setAboveUsual(3).build();
-    editor.setRule("shop", total).join();
-    NamespaceDefinition stored = editor.setRule("shop", spike).join();
+    editor.setRule("shop", total);
+    NamespaceDefinition stored = editor.setRule("shop", spike);
 
     for (ThresholdRule.Builder same :
         List.of(
             total.toBuilder().setRecovery(true),
             total.toBuilder().setRearmBelow(10),
             spike.toBuilder().setRecovery(false).setWeeks(4))) {
-      assertThat(editor.setRule("shop", same.build()).join()).isEqualTo(stored);
+      assertThat(editor.setRule("shop", same.build())).isEqualTo(stored);
     }
     assertThat(failureOf(() -> editor.setRule("shop", total.toBuilder().setWeeks(4).build())))
         .hasMessageContaining("weeks");
-    assertThat(editor.setRule("shop", total.toBuilder().setRecovery(false).build()).join())
+    assertThat(editor.setRule("shop", total.toBuilder().setRecovery(false).build()))
         .isNotEqualTo(stored);
   }
 }

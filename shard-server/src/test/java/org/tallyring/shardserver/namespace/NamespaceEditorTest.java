@@ -7,7 +7,6 @@ import com.google.protobuf.UnknownFieldSet;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,7 +34,7 @@ class NamespaceEditorTest {
     return NamespaceDefinition.newBuilder().setName("shop");
   }
 
-  private CompletableFuture<NamespaceDefinition> swap(MetricDefinition metric) {
+  private NamespaceDefinition swap(MetricDefinition metric) {
     return editor.swapMetric(
         SwapMetricRequest.newBuilder()
             .setNamespace("shop")
@@ -46,27 +45,27 @@ class NamespaceEditorTest {
 
   @Test
   void everyStoredChangeRaisesTheRevision() {
-    NamespaceDefinition created = editor.create(shop().setRevision(9).setUid(9).build()).join();
+    NamespaceDefinition created = editor.create(shop().setRevision(9).setUid(9).build());
     MetricDefinition views = MetricDefinition.newBuilder().setName("views").build();
-    NamespaceDefinition changed = editor.addMetric("shop", views).join();
+    NamespaceDefinition changed = editor.addMetric("shop", views);
 
     assertThat(created.getRevision()).isEqualTo(1);
     assertThat(created.getUid()).isNotEqualTo(9);
     assertThat(changed.getRevision()).isEqualTo(2);
-    assertThat(editor.addMetric("shop", views).join()).isEqualTo(changed);
+    assertThat(editor.addMetric("shop", views)).isEqualTo(changed);
   }
 
   @Test
   void createIsIdempotent() {
-    NamespaceDefinition created = editor.create(shop().build()).join();
+    NamespaceDefinition created = editor.create(shop().build());
 
-    assertThat(editor.create(shop().build()).join()).isEqualTo(created);
+    assertThat(editor.create(shop().build())).isEqualTo(created);
   }
 
   @Test
   void createIgnoresLaterAdditionsButRejectsDifferences() {
     NamespaceDefinition.Builder wanted = shop().addMetrics(metric("b")).addMetrics(metric("a"));
-    NamespaceDefinition created = editor.create(wanted.build()).join();
+    NamespaceDefinition created = editor.create(wanted.build());
     NamespaceDefinition grown =
         created.toBuilder()
             .addMetrics(metric("views", "country"))
@@ -75,36 +74,34 @@ class NamespaceEditorTest {
             .build();
     store.compareAndSet(store.read("shop").join().version(), grown).join();
 
-    assertThat(editor.create(wanted.build()).join()).isEqualTo(grown);
-    assertThat(editor.create(shop().addMetrics(metric("views")).build()).join()).isEqualTo(grown);
-    assertThatThrownBy(
-            () -> editor.create(wanted.clone().addMetrics(metric("carts")).build()).join())
+    assertThat(editor.create(wanted.build())).isEqualTo(grown);
+    assertThat(editor.create(shop().addMetrics(metric("views")).build())).isEqualTo(grown);
+    assertThatThrownBy(() -> editor.create(wanted.clone().addMetrics(metric("carts")).build()))
         .hasMessageContaining("namespace shop already exists without the metric carts.");
-    assertThatThrownBy(
-            () -> editor.create(shop().addMetrics(metric("views", "device")).build()).join())
+    assertThatThrownBy(() -> editor.create(shop().addMetrics(metric("views", "device")).build()))
         .hasMessageContaining("metric views already exists with the labels country.");
-    assertThatThrownBy(() -> editor.create(wanted.clone().setLatenessMillis(5).build()).join())
+    assertThatThrownBy(() -> editor.create(wanted.clone().setLatenessMillis(5).build()))
         .hasMessageContaining("namespace shop already exists with another definition.");
   }
 
   @Test
   void limitsAreSetIndividuallyAndIgnoredByCreate() {
-    editor.create(shop().build()).join();
-    editor.setLimits("shop", limits().setMaxRate(5).setMaxMetrics(1).build(), List.of()).join();
+    editor.create(shop().build());
+    editor.setLimits("shop", limits().setMaxRate(5).setMaxMetrics(1).build(), List.of());
     NamespaceDefinition limited =
-        editor.setLimits("shop", limits().setMaxKeys(7).build(), List.of("max_rate")).join();
+        editor.setLimits("shop", limits().setMaxKeys(7).build(), List.of("max_rate"));
 
     assertThat(limited.getLimits()).isEqualTo(limits().setMaxKeys(7).setMaxMetrics(1).build());
     // A service that creates its namespace at startup does not know the limits.
-    assertThat(editor.create(shop().build()).join()).isEqualTo(limited);
+    assertThat(editor.create(shop().build())).isEqualTo(limited);
     MetricDefinition views = MetricDefinition.newBuilder().setName("views").build();
-    assertThatThrownBy(() -> editor.addMetric("shop", views).join())
+    assertThatThrownBy(() -> editor.addMetric("shop", views))
         .hasMessageContaining(
             "namespace shop would have 2 metrics, but its limit is 1."
                 + " Delete a metric, or raise max_metrics");
 
     NamespaceDefinition free =
-        editor.setLimits("shop", limits().build(), List.of("max_keys", "max_metrics")).join();
+        editor.setLimits("shop", limits().build(), List.of("max_keys", "max_metrics"));
     assertThat(free.hasLimits()).isFalse();
   }
 
@@ -112,12 +109,11 @@ class NamespaceEditorTest {
   void aSwapToAHorizonNeedsSmallBuckets() {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("clicks");
     metric.getFixedWindowBuilder().setHorizonMillis(HOUR);
-    editor.create(shop().build()).join();
+    editor.create(shop().build());
 
-    assertThat(swap(metric.build()).join().getMetrics(0)).isEqualTo(metric.build());
+    assertThat(swap(metric.build()).getMetrics(0)).isEqualTo(metric.build());
     metric.getFixedWindowBuilder().setBucketMillis(HOUR);
-    assertThatThrownBy(() -> swap(metric.build()).join())
-        .hasMessageContaining("a bucket of at most 5m");
+    assertThatThrownBy(() -> swap(metric.build())).hasMessageContaining("a bucket of at most 5m");
   }
 
   private static NamespaceDefinition shopIn(String zone) {
@@ -126,7 +122,7 @@ class NamespaceEditorTest {
 
   @Test
   void aNamespaceKeepsItsTimeZoneRules() {
-    NamespaceDefinition created = editor.create(shopIn("Asia/Kolkata")).join();
+    NamespaceDefinition created = editor.create(shopIn("Asia/Kolkata"));
     Calendar calendar = Namespaces.calendar(created);
 
     assertThat(calendar.text(1_790_000_000_000L)).isEqualTo("2026-09-21T19:43:20+05:30");
@@ -137,10 +133,10 @@ class NamespaceEditorTest {
             .setTimeZone(created.getTimeZone().toBuilder().setOffsetSeconds(0, 1))
             .build();
     store.compareAndSet(store.read("shop").join().version(), older).join();
-    assertThat(editor.create(shopIn("Asia/Kolkata")).join()).isEqualTo(older);
-    assertThat(editor.create(shop().build()).join()).isEqualTo(older);
+    assertThat(editor.create(shopIn("Asia/Kolkata"))).isEqualTo(older);
+    assertThat(editor.create(shop().build())).isEqualTo(older);
 
-    assertThatThrownBy(() -> editor.create(shopIn("Europe/Berlin")).join())
+    assertThatThrownBy(() -> editor.create(shopIn("Europe/Berlin")))
         .hasMessageContaining(
             "namespace shop already exists with time zone Asia/Kolkata, which cannot be changed to"
                 + " Europe/Berlin. Use another name");
@@ -161,58 +157,58 @@ class NamespaceEditorTest {
 
   @Test
   void aMetricKeepsItsLabels() {
-    editor.create(shop().build()).join();
+    editor.create(shop().build());
     MetricDefinition views = metric("views", "country", "device").build();
-    NamespaceDefinition created = editor.addMetric("shop", views).join();
+    NamespaceDefinition created = editor.addMetric("shop", views);
 
-    assertThat(editor.addMetric("shop", metric("views").build()).join()).isEqualTo(created);
-    assertThat(editor.addMetric("shop", metric("views", "country").build()).join())
+    assertThat(editor.addMetric("shop", metric("views").build())).isEqualTo(created);
+    assertThat(editor.addMetric("shop", metric("views", "country").build()))
         .as("as a service asks that predates the second label")
         .isEqualTo(created);
-    assertThatThrownBy(() -> editor.addMetric("shop", metric("views", "device").build()).join())
+    assertThatThrownBy(() -> editor.addMetric("shop", metric("views", "device").build()))
         .hasMessageContaining("metric views already exists with the labels country, device.");
     MetricDefinition.Builder finer = metric("views");
     finer.getFixedWindowBuilder().setBucketMillis(10_000);
-    assertThat(swap(finer.build()).join().getMetrics(1).getLabelsList())
+    assertThat(swap(finer.build()).getMetrics(1).getLabelsList())
         .containsExactly("country", "device");
     MetricDefinition.Builder users = metric("views");
     users.getDistinctBuilder();
-    assertThatThrownBy(() -> swap(users.build()).join())
+    assertThatThrownBy(() -> swap(users.build()))
         .hasMessageContaining(
             "views has labels and cannot be swapped from fixed_window to distinct");
-    assertThatThrownBy(() -> editor.addMetric("shop", metric("device").build()).join())
+    assertThatThrownBy(() -> editor.addMetric("shop", metric("device").build()))
         .hasMessageContaining("labels: device is a metric (expected: a name that no metric");
   }
 
   @Test
   void aDistinctMetricWithLabelsCannotBeSwapped() {
-    editor.create(shop().build()).join();
+    editor.create(shop().build());
     MetricDefinition.Builder people = metric("people", "country");
     people.getDistinctBuilder();
-    editor.addMetric("shop", people.build()).join();
+    editor.addMetric("shop", people.build());
     MetricDefinition.Builder events = metric("people");
     events.getFixedWindowBuilder();
-    assertThatThrownBy(() -> swap(events.build()).join())
+    assertThatThrownBy(() -> swap(events.build()))
         .hasMessageContaining("cannot be swapped from distinct to fixed_window");
   }
 
   @Test
   void aSwapKeepsTheScaleAndTheMinimum() {
-    editor.create(shop().addMetrics(metric("credit").setScale(2).setMinimum(-500)).build()).join();
+    editor.create(shop().addMetrics(metric("credit").setScale(2).setMinimum(-500)).build());
     MetricDefinition.Builder finer = metric("credit");
     finer.getFixedWindowBuilder().setBucketMillis(10_000);
     MetricDefinition.Builder sliding = metric("credit");
     sliding.getSlidingWindowBuilder().setHorizonMillis(HOUR);
 
-    assertThat(swap(finer.build()).join().getMetrics(0))
+    assertThat(swap(finer.build()).getMetrics(0))
         .isEqualTo(finer.setScale(2).setMinimum(-500).build());
-    assertThatThrownBy(() -> swap(sliding.build()).join())
+    assertThatThrownBy(() -> swap(sliding.build()))
         .hasMessageContaining(
             "strategy: sliding_window (expected: fixed_window, because credit has a minimum)");
-    assertThatThrownBy(() -> editor.addMetric("shop", metric("credit").setScale(3).build()).join())
+    assertThatThrownBy(() -> editor.addMetric("shop", metric("credit").setScale(3).build()))
         .hasMessageContaining("metric credit exists with scale 2");
-    assertThatThrownBy(() ->
-            editor.addMetric("shop", metric("credit").setScale(2).setMinimum(0).build()).join())
+    assertThatThrownBy(
+            () -> editor.addMetric("shop", metric("credit").setScale(2).setMinimum(0).build()))
         .hasMessageContaining("metric credit exists with minimum -5.00");
   }
 
@@ -234,10 +230,9 @@ class NamespaceEditorTest {
   @ParameterizedTest
   @ValueSource(strings = {"a,b,c,d,e", "a,a", "A", "clicks"})
   void rejectsInvalidLabels(String labels) {
-    editor.create(shop().build()).join();
+    editor.create(shop().build());
 
-    assertThatThrownBy(
-            () -> editor.addMetric("shop", metric("views", labels.split(",")).build()).join())
+    assertThatThrownBy(() -> editor.addMetric("shop", metric("views", labels.split(",")).build()))
         .satisfies(error ->
             assertThat(Errors.reasonOf(Errors.unwrap(error)))
                 .isEqualTo(ErrorReason.ERROR_REASON_BAD_LABEL));
@@ -268,7 +263,7 @@ class NamespaceEditorTest {
         .setHourMillis(hour * HOUR)
         .setDayMillis(day * HOUR + more);
     if (wrong == null) {
-      assertThat(editor.create(definition.build()).join().getRetention())
+      assertThat(editor.create(definition.build()).getRetention())
           .isEqualTo(definition.getRetention());
       return;
     }
@@ -302,27 +297,26 @@ class NamespaceEditorTest {
         shop().setEventIdHorizonMillis(30 * 24 * HOUR + 1),
         "namespace.event_id_horizon_millis: 2592000001 (expected: 60000..2592000000)");
     NamespaceDefinition.Builder longest = shop().setEventIdHorizonMillis(30 * 24 * HOUR);
-    assertThat(editor.create(longest.build()).join().getEventIdHorizonMillis())
-        .isEqualTo(30 * 24 * HOUR);
+    assertThat(editor.create(longest.build()).getEventIdHorizonMillis()).isEqualTo(30 * 24 * HOUR);
   }
 
   @Test
   void aSwapChangesTheStrategyAndRaisesTheRevision() {
-    String metric = editor.create(shop().build()).join().getMetrics(0).getName();
+    String metric = editor.create(shop().build()).getMetrics(0).getName();
     MetricDefinition.Builder wanted = MetricDefinition.newBuilder().setName(metric);
     wanted.getMorrisBuilder().setBase(1.02);
 
-    NamespaceDefinition swapped = swap(wanted.build()).join();
+    NamespaceDefinition swapped = swap(wanted.build());
 
     assertThat(swapped.getRevision()).isEqualTo(2);
     assertThat(swapped.getMetrics(0)).isEqualTo(wanted.build());
-    assertThat(swap(wanted.build()).join()).isEqualTo(swapped);
+    assertThat(swap(wanted.build())).isEqualTo(swapped);
     // Creating it again without a strategy does not swap it.
     MetricDefinition named = MetricDefinition.newBuilder().setName(metric).build();
-    assertThat(editor.addMetric("shop", named).join()).isEqualTo(swapped);
+    assertThat(editor.addMetric("shop", named)).isEqualTo(swapped);
     wanted.getMorrisBuilder().setBase(2);
-    assertThatThrownBy(() -> editor.addMetric("shop", wanted.build()).join())
-        .hasCauseInstanceOf(StatusRuntimeException.class)
+    assertThatThrownBy(() -> editor.addMetric("shop", wanted.build()))
+        .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContaining("exists with another strategy");
   }
 
@@ -401,13 +395,13 @@ class NamespaceEditorTest {
 
   @Test
   void theDefaultBucketWidthIsOneMinute() {
-    editor.create(shop().build()).join();
+    editor.create(shop().build());
     MetricDefinition.Builder clicks = MetricDefinition.newBuilder().setName("clicks");
     clicks.getFixedWindowBuilder().setBucketMillis(60_000);
-    assertThat(swap(clicks.build()).join().getRevision()).isEqualTo(1);
+    assertThat(swap(clicks.build()).getRevision()).isEqualTo(1);
 
     clicks.getFixedWindowBuilder().setBucketMillis(10_000);
-    assertThat(swap(clicks.build()).join().getRevision()).isEqualTo(2);
+    assertThat(swap(clicks.build()).getRevision()).isEqualTo(2);
   }
 
   private void assertBadStrategy(MetricDefinition.Builder metric, String message) {
@@ -431,29 +425,29 @@ class NamespaceEditorTest {
 
   @Test
   void atTheLimitOnlyNewNamespacesAreRejected() {
-    NamespaceDefinition shop = editor.create(shop().build()).join();
+    NamespaceDefinition shop = editor.create(shop().build());
     for (int i = 1; i < 12_000; i++) {
-      editor.create(shop().setName("t" + i).build()).join();
+      editor.create(shop().setName("t" + i).build());
     }
     NamespaceDefinition extra = shop().setName("extra").build();
 
-    assertThatThrownBy(() -> editor.create(extra).join())
+    assertThatThrownBy(() -> editor.create(extra))
         .hasMessageContainingAll("RESOURCE_EXHAUSTED", "limit of 12000 namespaces");
-    assertThat(editor.create(shop().build()).join()).isEqualTo(shop);
-    editor.delete("t1").join();
-    assertThat(editor.create(extra).join().getName()).isEqualTo("extra");
+    assertThat(editor.create(shop().build())).isEqualTo(shop);
+    editor.delete("t1");
+    assertThat(editor.create(extra).getName()).isEqualTo("extra");
   }
 
   @Test
   void anOversizedDefinitionCannotGrow() {
-    NamespaceDefinition.Builder large = editor.create(shop().build()).join().toBuilder();
+    NamespaceDefinition.Builder large = editor.create(shop().build()).toBuilder();
     for (int i = 0; i < 8_000; i++) {
       large.putDeletedMetrics("%064d".formatted(i), 1);
     }
     store.compareAndSet(0, large.build()).join();
     MetricDefinition views = MetricDefinition.newBuilder().setName("views").build();
 
-    assertThatThrownBy(() -> editor.addMetric("shop", views).join())
+    assertThatThrownBy(() -> editor.addMetric("shop", views))
         .hasMessageContainingAll("RESOURCE_EXHAUSTED", "524288 bytes");
     assertThat(store.read("shop").join().value()).isEqualTo(large.build());
   }

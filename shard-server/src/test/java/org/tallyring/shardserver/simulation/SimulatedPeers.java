@@ -78,6 +78,6 @@ final class SimulatedPeers implements Peers, HandOffRequests {
 
   @Override
   public CompletableFuture<List<RangeStatus>> listRanges(Member peer) {
-    return call(CALLS, peer.getId(), shard -> shard.listing().list(true));
+    return call(CALLS, peer.getId(), shard -> shard.listing().own());
   }
 }

@@ -28,7 +28,7 @@ import org.tallyring.access.RequiredPermission;
  */
 public final class Routes {
 
-  /** Serves a request. It must not block, and may throw to reject the request. */
+  /** Serves a hot request. It must not block, and may throw to reject the request. */
   @FunctionalInterface
   public interface Handler {
     CompletableFuture<RestResponse> handle(RestRequest request);
@@ -127,6 +127,11 @@ public final class Routes {
   /** Adapts a handler that has its response at once. */
   public static Handler immediate(Function<RestRequest, RestResponse> handler) {
     return request -> CompletableFuture.completedFuture(handler.apply(request));
+  }
+
+  /** Adapts the handler of a cold route, which runs on a virtual thread and may wait. */
+  public static Handler blocking(Function<RestRequest, RestResponse> handler) {
+    return request -> request.call().runBlocking(() -> handler.apply(request));
   }
 
   /** The routes as they were added. */

@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.web.ingest;
 
+import static org.tallyring.access.Blocking.await;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.ImmutableList;
@@ -17,7 +19,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.tallyring.access.Call;
 import org.tallyring.access.MethodPolicy;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.web.http.Json;
@@ -47,10 +48,10 @@ public record AttributesResource(ShardCalls calls) {
     routes.add(
         "POST /v1/namespaces/{namespace}/attributes",
         CounterServiceGrpc.getSetAttributesMethod(),
-        this::set);
+        Routes.blocking(this::set));
   }
 
-  private CompletableFuture<RestResponse> set(RestRequest http) {
+  private RestResponse set(RestRequest http) {
     Parameters parameters = new Parameters(http, List.of("partial"));
     SetAttributesRequest.Builder request =
         SetAttributesRequest.newBuilder()
@@ -74,16 +75,14 @@ public record AttributesResource(ShardCalls calls) {
           ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE,
           "request: too large (expected: at most 4 MiB of keys and attributes; send fewer at once)");
     }
-    Call call = http.call();
-    return call.whileOpen(
-            call.carry(() ->
-                calls.toAny(
-                    CounterServiceGrpc.getSetAttributesMethod(),
-                    built,
-                    call.timeout(),
-                    ShardCalls.Retry.SAFE,
-                    calls.ownAddress())))
-        .thenApply(response -> response(response, built.getPartial(), malformed));
+    CompletableFuture<SetAttributesResponse> sent =
+        calls.toAny(
+            CounterServiceGrpc.getSetAttributesMethod(),
+            built,
+            http.call().timeout(),
+            ShardCalls.Retry.SAFE,
+            calls.ownAddress());
+    return response(await(http.call().whileOpen(sent)), built.getPartial(), malformed);
   }
 
   private static List<JsonNode> objects(RestRequest http) {

@@ -69,15 +69,15 @@ final class FirstSnapshots {
     if (known != null && known.hasCounts()) {
       return CompletableFuture.completedFuture(known.shared());
     }
-    return admin
-        .call(
-            call,
-            AdminServiceGrpc.getGetMetricStatsMethod(),
-            GetMetricStatsRequest.newBuilder().setNamespace(namespace.getName()).build())
-        .thenApply(stats ->
-            stats.getRangesIncluded() < stats.getRangesTotal()
-                ? Optional.empty()
-                : update(target, hasCounts(stats, metrics)).shared());
+    return call.runBlocking(() -> {
+      GetMetricStatsResponse stats =
+          admin.call(
+              AdminServiceGrpc.getGetMetricStatsMethod(),
+              GetMetricStatsRequest.newBuilder().setNamespace(namespace.getName()).build());
+      return stats.getRangesIncluded() < stats.getRangesTotal()
+          ? Optional.empty()
+          : update(target, hasCounts(stats, metrics)).shared();
+    });
   }
 
   private State update(Target target, boolean hasCounts) {

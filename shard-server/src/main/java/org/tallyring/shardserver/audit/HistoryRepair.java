@@ -1,21 +1,19 @@
-package org.tallyring.shardserver.ownership;
+package org.tallyring.shardserver.audit;
+
+import static org.tallyring.access.Blocking.await;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.apply.HistoryDiscards;
@@ -23,7 +21,7 @@ import org.tallyring.shardserver.engine.apply.StoredPart;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
-import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.shardserver.ownership.ShardRanges;
 
 /**
  * Finds the damaged history of the ranges assigned to this shard, and discards it. Methods block,
@@ -32,31 +30,28 @@ import org.tallyring.shardserver.ownership.term.RangeHandle;
  * <p>A replay can need a damaged file too, and then the range cannot open. Its newest snapshot is
  * inspected instead, and a discard is applied before the replay as well as journaled after it.
  */
-public final class HistoryRepair {
+final class HistoryRepair {
 
   /** A part of a history file that the bookies cannot return. */
-  public record Damage(StoredPart part, String problem) {}
+  record Damage(StoredPart part, String problem) {}
 
   private static final int PARTS_PER_ENTRY = 2_000;
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final RangeJournals journals;
-  private final IntFunction<Optional<RangeHandle>> ranges;
+  private final ShardRanges ranges;
 
-  /** By range, the discards that are not journaled yet. */
-  private final Map<Integer, List<JournalEntry>> pending = new ConcurrentHashMap<>();
-
-  HistoryRepair(RangeJournals journals, IntFunction<Optional<RangeHandle>> ranges) {
+  HistoryRepair(RangeJournals journals, ShardRanges ranges) {
     this.journals = journals;
     this.ranges = ranges;
   }
 
   /** The contents of a range's history files, by file. */
-  public SortedMap<Long, List<StoredPart>> files(int rangeId) {
+  SortedMap<Long, List<StoredPart>> files(int rangeId) {
     List<StoredPart> parts =
         ranges
-            .apply(rangeId)
-            .map(range -> range.read(engine -> engine.history().storedParts()).join())
+            .find(rangeId)
+            .map(range -> await(range.read(engine -> engine.history().storedParts())))
             .map(Supplier::get)
             .orElseGet(() -> partsOfSnapshot(rangeId));
     return parts.stream()
@@ -76,7 +71,7 @@ public final class HistoryRepair {
   }
 
   /** Reads one file of a range from the bookies, and returns the parts that failed. */
-  public List<Damage> check(int rangeId, long file) {
+  List<Damage> check(int rangeId, long file) {
     String problem = problemOf(() -> journals.history().check(file));
     if (problem == null) {
       return List.of();
@@ -109,7 +104,7 @@ public final class HistoryRepair {
    *
    * @param beforeRetry throws to stop waiting
    */
-  public void discard(int rangeId, List<StoredPart> parts, Runnable beforeRetry) {
+  void discard(int rangeId, List<StoredPart> parts, Runnable beforeRetry) {
     List<JournalEntry> entries =
         Lists.partition(
                 parts.stream().sorted(Comparator.comparing(StoredPart::kind)).toList(),
@@ -120,24 +115,19 @@ public final class HistoryRepair {
                     .setHistoryDiscarded(HistoryDiscards.entryFor(some))
                     .build())
             .toList();
-    pending.put(rangeId, entries);
+    ranges.pendingDiscards().put(rangeId, entries);
     try {
       for (JournalEntry entry : entries) {
         while (ranges
-            .apply(rangeId)
-            .map(range -> range.append(entry, engine -> true).join())
+            .find(rangeId)
+            .map(range -> await(range.append(entry, engine -> true)))
             .isEmpty()) {
           beforeRetry.run();
-          LockSupport.parkNanos(RETRY_NANOS);
+          Blocking.sleep(RETRY_DELAY);
         }
       }
     } finally {
-      pending.remove(rangeId, entries);
+      ranges.pendingDiscards().remove(rangeId, entries);
     }
-  }
-
-  /** The discards to apply before a range's journal is replayed. */
-  List<JournalEntry> pending(int rangeId) {
-    return pending.getOrDefault(rangeId, List.of());
   }
 }
