@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.MethodPolicy.Lifetime;
 import org.tallyring.access.RequiredPermission.Scope;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.access.overload.CallClass;
-import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.Tasks;
 
 /**
@@ -157,8 +157,8 @@ public final class Call {
    */
   public void admit(String namespace, CallClass kind, Runnable start) {
     Deadline deadline = transport.deadline();
-    if (deadline != null && Entrance.isLate(deadline, transport.unreadNanos())) {
-      abort.accept(gate.entrance.rejection(namespace));
+    if (deadline != null && CallAdmitter.isLate(deadline, transport.unreadNanos())) {
+      abort.accept(gate.admitter.rejection(namespace));
       return;
     }
     Runnable unlessEnded =
@@ -167,19 +167,19 @@ public final class Call {
             start.run();
           }
         };
-    Entrance.Exit exit = enter(namespace, kind, unlessEnded, abort);
-    onEnd(() -> exit.end(left));
+    CallAdmitter.Permit permit = acquire(namespace, kind, unlessEnded, abort);
+    onEnd(() -> permit.release(left));
   }
 
-  Entrance.Exit enter(
+  CallAdmitter.Permit acquire(
       String namespace, CallClass kind, Runnable start, Consumer<StatusRuntimeException> reject) {
-    return gate.entrance.enter(
+    return gate.admitter.admit(
         namespace, kind, transport.deadline(), transport.executor(), start, reject);
   }
 
   /** Counts an overload that has rejected the call before its namespace was known. */
   public void countUnread() {
-    gate.entrance.countUnread();
+    gate.admitter.countUnread();
   }
 
   /** Logs the outcome of the call, or of one of its messages, if that is a denial. */

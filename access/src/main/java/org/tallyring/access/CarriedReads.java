@@ -4,8 +4,8 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.access.overload.CallClass;
-import org.tallyring.access.overload.Entrance;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.call.Tasks;
 
@@ -44,13 +44,13 @@ public final class CarriedReads {
                   result::completeExceptionally);
             }
           };
-      Entrance.Exit exit =
-          carrier.enter(
+      CallAdmitter.Permit permit =
+          carrier.acquire(
               RequestNamespaces.of(request),
               kind.forMessage(request, request.getSerializedSize()),
               start,
               result::completeExceptionally);
-      var _ = result.whenComplete((response, failure) -> exit.end(result.isCancelled()));
+      var _ = result.whenComplete((response, failure) -> permit.release(result.isCancelled()));
       return result;
     };
   }

@@ -3,7 +3,7 @@ package org.tallyring.access;
 import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
 import java.util.function.Consumer;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 
 /**
  * Authenticates, bounds and admits the calls of one server, whatever their protocol. Each {@link
@@ -13,23 +13,23 @@ public final class Gate {
 
   final Authenticator authenticator;
   final InFlightCalls inFlight;
-  final Entrance entrance;
+  final CallAdmitter admitter;
   final DeniedCallLog denials;
   private final GracefulShutdown shutdown = new GracefulShutdown();
 
   public Gate(
-      ServerSecurity security, InFlightCalls inFlight, Entrance entrance, InstantSource clock) {
-    this(security.authenticator(), new DeniedCallLog(security, clock), inFlight, entrance);
+      ServerSecurity security, InFlightCalls inFlight, CallAdmitter admitter, InstantSource clock) {
+    this(security.authenticator(), new DeniedCallLog(security, clock), inFlight, admitter);
   }
 
   Gate(
       Authenticator authenticator,
       DeniedCallLog denials,
       InFlightCalls inFlight,
-      Entrance entrance) {
+      CallAdmitter admitter) {
     this.authenticator = authenticator;
     this.inFlight = inFlight;
-    this.entrance = entrance;
+    this.admitter = admitter;
     this.denials = denials;
   }
 

@@ -9,7 +9,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 
 /** Starts an in-process server whose services are behind a gate. */
 final class GatedServer {
@@ -24,7 +24,7 @@ final class GatedServer {
             authenticator,
             new DeniedCallLog(ServerSecurity.NONE, InstantSource.system()),
             new InFlightCalls(Integer.MAX_VALUE),
-            new Entrance(
+            new CallAdmitter(
                 new AdmissionControl(),
                 new SimpleMeterRegistry(),
                 "test",

@@ -48,7 +48,7 @@ final class DeadlineSimulationTest {
     final int timeoutMillis;
     final long sentAt = now;
     Outcome outcome = Outcome.OPEN;
-    Entrance.Exit exit = left -> {};
+    CallAdmitter.Permit permit = left -> {};
 
     Request(String namespace, int timeoutMillis) {
       this.namespace = namespace;
@@ -62,7 +62,7 @@ final class DeadlineSimulationTest {
           now + 1_000L * timeoutMillis,
           () -> {
             if (finish(Outcome.TIMED_OUT)) {
-              work(CANCEL_COST, () -> exit.end(/* left= */ true));
+              work(CANCEL_COST, () -> permit.release(/* left= */ true));
             }
           });
     }
@@ -70,8 +70,8 @@ final class DeadlineSimulationTest {
     void enter() {
       Deadline deadline =
           declared ? Deadline.after(timeoutMillis, TimeUnit.MILLISECONDS, stoppedClock) : null;
-      exit =
-          entrance.enter(
+      permit =
+          admitter.admit(
               namespace,
               CallClass.SINGLE,
               deadline,
@@ -93,7 +93,7 @@ final class DeadlineSimulationTest {
     void respond() {
       if (finish(Outcome.SERVED)) {
         servedPerSecond.add((int) (now / SECOND));
-        exit.end(/* left= */ false);
+        permit.release(/* left= */ false);
       }
     }
 
@@ -136,8 +136,9 @@ final class DeadlineSimulationTest {
   private final AdmissionControl control =
       new AdmissionControl(
           () -> 1_000 * now, (task, delay) -> at(now + delay.toNanos() / 1_000, task));
-  private final Entrance entrance =
-      new Entrance(control, new SimpleMeterRegistry(), "test", CompletableFuture::completedFuture);
+  private final CallAdmitter admitter =
+      new CallAdmitter(
+          control, new SimpleMeterRegistry(), "test", CompletableFuture::completedFuture);
 
   private void at(long time, Runnable action) {
     events.add(new Event(time, eventCount++, action));

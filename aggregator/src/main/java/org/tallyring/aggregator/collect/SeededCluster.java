@@ -112,7 +112,7 @@ public final class SeededCluster implements Cluster, AutoCloseable {
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */
-  public void lookNow() {
+  public void retryDiscovery() {
     feed.tryNow();
   }
 

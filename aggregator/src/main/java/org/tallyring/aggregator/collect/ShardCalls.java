@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.Departure;
+import org.tallyring.proto.call.SendTracker;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.round.RoundChannels;
 import org.tallyring.proto.round.Scheduler;
@@ -133,7 +133,7 @@ public final class ShardCalls {
 
   private <Q, R> CompletableFuture<R> call(
       String address, MethodDescriptor<Q, R> method, Q request, CallOptions options) {
-    Departure departure = new Departure();
+    SendTracker sending = new SendTracker();
     ClientCall<Q, R> call;
     // Callers share scans, rounds and definitions, so the context of one must not cancel the call.
     Context detached = Context.current().fork();
@@ -142,7 +142,7 @@ public final class ShardCalls {
       call =
           rounds
               .combining(address, cluster.channel(address))
-              .newCall(method, departure.with(options));
+              .newCall(method, sending.with(options));
     } catch (IllegalArgumentException malformed) {
       return CompletableFuture.failedFuture(
           Errors.retryable(
@@ -155,10 +155,10 @@ public final class ShardCalls {
     }
     CallFuture<R> future =
         new CallFuture<>(
-            () -> call.cancel("the caller cancelled the call", null), departure::wasPossible);
+            () -> call.cancel("the caller cancelled the call", null), sending::mayHaveSent);
     var _ =
         future.whenComplete((message, failure) -> {
-          if (departure.wasPossible()) {
+          if (sending.mayHaveSent()) {
             unreachableAddresses.remove(address);
           } else if (!future.isCancelled()) {
             unreachableAddresses.add(address);
@@ -166,7 +166,7 @@ public final class ShardCalls {
           if (failure == null) {
             silentAddresses.remove(address);
           } else if (!future.isCancelled()
-              && (!departure.wasPossible()
+              && (!sending.mayHaveSent()
                   || future.isInDoubt()
                   || Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED)) {
             silentAddresses.add(address);

@@ -72,7 +72,7 @@ public final class AggregatorServer implements AutoCloseable {
     services = new AggregatorServices(config, control);
     ServerLimits limits = config.limits();
     InFlightCalls inFlight = new InFlightCalls(limits.calls());
-    gate = new Gate(security, inFlight, services.entrance(), config.clock());
+    gate = new Gate(security, inFlight, services.admitter(), config.clock());
     var address = new InetSocketAddress(config.host(), config.port());
     port = new PublicPort(address, limits, security.certificates(), control);
     methods = services.methods();

@@ -11,7 +11,7 @@ import org.tallyring.access.Blocking;
 import org.tallyring.access.CarriedReads;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
@@ -66,7 +66,7 @@ final class AggregatorServices implements AutoCloseable {
   private final ForwardedAdminService admin;
   private final Queries queries;
   private final QueryWatches watches;
-  private final Entrance entrance;
+  private final CallAdmitter admitter;
 
   /** Starts discovery and collection. */
   AggregatorServices(AggregatorConfig config, AdmissionControl control) {
@@ -94,8 +94,9 @@ final class AggregatorServices implements AutoCloseable {
             rankings,
             new CollectorMetrics(config.metrics(), collected, config.clock()),
             loop);
-    entrance =
-        new Entrance(control, config.metrics(), "aggregator", name -> namespaces.resolve(name, ""));
+    admitter =
+        new CallAdmitter(
+            control, config.metrics(), "aggregator", name -> namespaces.resolve(name, ""));
     namespaces.start();
     collector.start();
 
@@ -159,13 +160,13 @@ final class AggregatorServices implements AutoCloseable {
         health);
   }
 
-  Entrance entrance() {
-    return entrance;
+  CallAdmitter admitter() {
+    return admitter;
   }
 
   /** Retries discovery immediately. Call it when a seed shard has just started. */
   void retryDiscovery() {
-    cluster.lookNow();
+    cluster.retryDiscovery();
   }
 
   void addInProcessShard(String address, LocalShard shard) {

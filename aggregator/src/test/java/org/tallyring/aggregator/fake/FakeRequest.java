@@ -15,7 +15,7 @@ import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.RestTransport;
@@ -29,7 +29,7 @@ public record FakeRequest(Map<String, String> fields) implements RestTransport {
       new Gate(
           ServerSecurity.NONE,
           new InFlightCalls(Integer.MAX_VALUE),
-          new Entrance(
+          new CallAdmitter(
               new AdmissionControl(),
               new SimpleMeterRegistry(),
               "test",

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Sender(@Nullable Deadline deadline, BooleanSupplier cancelled) {
   /** A sender that never leaves. */
-  public static final Sender PATIENT = new Sender(null, () -> false);
+  public static final Sender NEVER_LEAVES = new Sender(null, () -> false);
 
   public boolean hasLeft() {
     return cancelled.getAsBoolean() || (deadline != null && deadline.isExpired());

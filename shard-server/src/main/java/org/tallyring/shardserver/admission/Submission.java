@@ -31,7 +31,7 @@ public record Submission(
       ReceivedBatch batch,
       NamespaceDefinition namespace,
       Consumer<RecordStreamResponse> reply) {
-    this(sessionId, batch, namespace, Sender.PATIENT, reply);
+    this(sessionId, batch, namespace, Sender.NEVER_LEAVES, reply);
   }
 
   public int bytes() {

@@ -21,7 +21,7 @@ import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.call.LocalShard;
@@ -88,7 +88,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
    * @param executor runs calls that would stall the transport
    * @param security authenticates and audits callers
    * @param calls counts and limits in-flight calls
-   * @param entrance admits the calls that arrive over gRPC
+   * @param admitter admits the calls that arrive over gRPC
    */
   public ShardServices(
       String cluster,
@@ -98,10 +98,10 @@ public final class ShardServices implements LocalShard, AutoCloseable {
       Executor executor,
       ServerSecurity security,
       InFlightCalls calls,
-      Entrance entrance) {
+      CallAdmitter admitter) {
     shardId = routing.shard.id();
     this.routing = routing;
-    admission = entrance.control();
+    admission = admitter.control();
     BatchRouter router = routing.router;
     RangeTable table = routing.shard.table();
     ShardRanges ranges = routing.ranges;
@@ -109,7 +109,7 @@ public final class ShardServices implements LocalShard, AutoCloseable {
     NamespaceDirectory namespaces = routing.namespaces;
     ShardClock clock = routing.clock();
 
-    codec = new GrpcJavaCodec(new Gate(security, calls, entrance, clock), executor);
+    codec = new GrpcJavaCodec(new Gate(security, calls, admitter, clock), executor);
 
     CountsReader counts = new CountsReader(routing.fanOut, namespaces, clock);
     SeriesReader series = new SeriesReader(routing.fanOut, namespaces, clock);

@@ -21,7 +21,7 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
@@ -124,7 +124,7 @@ public final class ShardServer implements AutoCloseable {
             threads.others(),
             settings.security(),
             calls,
-            new Entrance(admission, registry, settings.shardId(), routing::findNamespace));
+            new CallAdmitter(admission, registry, settings.shardId(), routing::findNamespace));
     var address = new InetSocketAddress(settings.listen(), settings.port());
     this.endpoint =
         new ShardEndpoint(

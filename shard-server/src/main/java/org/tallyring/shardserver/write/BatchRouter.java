@@ -116,7 +116,7 @@ public final class BatchRouter {
           "batch: a batch must have `recovered`, and the namespace of its request");
     }
 
-    return route(request.getSessionId(), batch, Sender.PATIENT, true)
+    return route(request.getSessionId(), batch, Sender.NEVER_LEAVES, true)
         .thenApply(response -> {
           if (response.hasError()) {
             throw Errors.fromProto(response.getError());

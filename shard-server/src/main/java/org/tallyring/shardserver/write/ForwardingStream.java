@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.Departure;
+import org.tallyring.proto.call.SendTracker;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
@@ -144,7 +144,7 @@ final class ForwardingStream {
           stub.getChannel()
               .newCall(
                   RangeServiceGrpc.getRecordForwardedMethod(),
-                  opening.departure.with(stub.getCallOptions())),
+                  opening.sending.with(stub.getCallOptions())),
           opening);
     });
   }
@@ -213,7 +213,7 @@ final class ForwardingStream {
   private final class Outgoing
       implements ClientResponseObserver<RecordForwardedRequest, RecordForwardedResponse> {
 
-    private final Departure departure = new Departure();
+    private final SendTracker sending = new SendTracker();
     private final List<RecordForwardedRequest> coalesced = new ArrayList<>();
     private int coalescedBytes;
 
@@ -259,7 +259,7 @@ final class ForwardingStream {
     public void onError(Throwable failure) {
       String reason = String.valueOf(failure.getMessage());
       context.execute(() ->
-          onStreamEnded(this, departure.wasPossible() ? noResponse(reason) : unreachable(reason)));
+          onStreamEnded(this, sending.mayHaveSent() ? noResponse(reason) : unreachable(reason)));
     }
 
     @Override

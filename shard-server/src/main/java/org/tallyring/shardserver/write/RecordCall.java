@@ -9,9 +9,14 @@ import org.tallyring.shardserver.admission.Sender;
 /**
  * One attempt of a unary request.
  *
- * @param fingerprint the one that ranges store; 0 without a request id
- * @param otherFingerprint the one that an attempt with the opposite {@code partial} stores; 0 if
- *     the same
+ * <p>A range stores a fingerprint with each request id, to distinguish a retry from a reused id.
+ * Stored fingerprints outlive a release, so their values must not change. They are the {@link
+ * RequestFingerprint}, except that a request in major units without {@code partial} has one bit
+ * flipped. A retry may toggle {@code partial}, so the range accepts both values.
+ *
+ * @param fingerprint the value that this attempt stores; 0 without a request id
+ * @param otherFingerprint the value that an attempt with the opposite {@code partial} stores; 0 if
+ *     it is the same
  */
 record RecordCall(
     Conversion conversion,
@@ -19,6 +24,8 @@ record RecordCall(
     long otherFingerprint,
     Sender sender,
     RowOutcomes outcomes) {
+
+  private static final long MAJOR_UNITS_BIT = 2;
 
   static RecordCall of(
       RecordRequest received, NamespaceDefinition namespace, Sender sender, long nowMillis) {
@@ -28,18 +35,18 @@ record RecordCall(
             namespace,
             ContiguousSet.closedOpen(0, received.getIncrementsCount()),
             OptionalLong.of(nowMillis));
-    long ofPartial = 0;
-    long ofPlain = 0;
+    long withPartial = 0;
+    long withoutPartial = 0;
     if (!received.getRequestId().isEmpty()) {
-      ofPartial = RequestFingerprint.of(received.getIncrementsList());
-      // Ranges store both, so a retry across an upgrade needs them unchanged.
-      ofPlain = received.getMajorUnits() ? ofPartial ^ 2 : ofPartial;
+      withPartial = RequestFingerprint.of(received.getIncrementsList());
+
+      withoutPartial = received.getMajorUnits() ? withPartial ^ MAJOR_UNITS_BIT : withPartial;
     }
-    long other = received.getPartial() ? ofPlain : ofPartial;
+    long other = received.getPartial() ? withoutPartial : withPartial;
     return new RecordCall(
         conversion,
-        received.getPartial() ? ofPartial : ofPlain,
-        ofPlain == ofPartial ? 0 : other,
+        received.getPartial() ? withPartial : withoutPartial,
+        withoutPartial == withPartial ? 0 : other,
         sender,
         new RowOutcomes(received, conversion.empty()));
   }

@@ -11,7 +11,7 @@ import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 
 /** Serves a test's service behind the gate of an open server. */
 final class GatedServices {
@@ -23,7 +23,7 @@ final class GatedServices {
         new Gate(
             ServerSecurity.NONE,
             new InFlightCalls(Integer.MAX_VALUE),
-            new Entrance(
+            new CallAdmitter(
                 new AdmissionControl(),
                 new SimpleMeterRegistry(),
                 "test",

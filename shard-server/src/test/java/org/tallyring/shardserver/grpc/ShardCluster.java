@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.Entrance;
+import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -221,7 +221,7 @@ public final class ShardCluster {
             Runnable::run,
             ServerSecurity.NONE,
             new InFlightCalls(Integer.MAX_VALUE),
-            new Entrance(
+            new CallAdmitter(
                 AdmissionControl.ofProcess(),
                 new SimpleMeterRegistry(),
                 id,

@@ -42,7 +42,7 @@ final class WriteQueueTest {
             RecordRequest.newBuilder()
                 .addAllIncrements(Collections.nCopies(increments, Increment.getDefaultInstance()))
                 .build(),
-            Sender.PATIENT);
+            Sender.NEVER_LEAVES);
     executor.runAll();
     return response;
   }

@@ -25,11 +25,14 @@ import org.tallyring.proto.error.LoadShedding;
 /**
  * Passes the calls of one server through {@link AdmissionControl}, and meters them. Thread-safe.
  */
-public final class Entrance {
-  /** Must be notified when a call has ended. */
-  public interface Exit {
-    /** Ends the call; {@code left} says whether its caller has left before the response. */
-    void end(boolean left);
+public final class CallAdmitter {
+  /** The position of a call in the queue, or its share of the concurrency limit. */
+  public interface Permit {
+    /**
+     * Must be called when the call ends; {@code left} says whether its caller has left before the
+     * response.
+     */
+    void release(boolean left);
   }
 
   /** Built once, because a rejection must be cheap. Their retry delays are 0.5 to 1.5 s. */
@@ -61,7 +64,7 @@ public final class Entrance {
    * @param server the value of the {@code server} tag
    * @param namespaces looks up a namespace, and fails if it does not exist
    */
-  public Entrance(
+  public CallAdmitter(
       AdmissionControl control,
       MeterRegistry registry,
       String server,
@@ -97,7 +100,7 @@ public final class Entrance {
    * @param deadline the deadline that the caller has declared, if any
    * @param executor runs a decision that is made later
    */
-  public Exit enter(
+  public Permit admit(
       String namespace,
       CallClass kind,
       @Nullable Deadline deadline,

@@ -11,9 +11,9 @@ import io.grpc.Metadata;
  * the server, so it is safe to retry even if it is not idempotent. The status does not show this:
  * it is {@code UNAVAILABLE} in both cases.
  */
-public final class Departure {
+public final class SendTracker {
 
-  private volatile boolean possible;
+  private volatile boolean mayHaveSent;
 
   /** Returns call options that attach this tracker. */
   public CallOptions with(CallOptions options) {
@@ -27,8 +27,8 @@ public final class Departure {
   }
 
   /** Returns whether the server may have received the call, or still may. */
-  public boolean wasPossible() {
-    return possible;
+  public boolean mayHaveSent() {
+    return mayHaveSent;
   }
 
   private final class Tracer extends ClientStreamTracer {
@@ -36,7 +36,7 @@ public final class Departure {
     /** gRPC calls this before it writes anything. */
     @Override
     public void streamCreated(Attributes connection, Metadata headers) {
-      possible = true;
+      mayHaveSent = true;
     }
   }
 }
