@@ -16,6 +16,9 @@
     <module>testkit</module>
     <module>proto</module>
     <module>proto/topology</module>
+    <module>transport</module>
+    <module>filesystem</module>
+    <module>overload</module>
     <module>access</module>
     <module>query</module>
     <module>shard-server/engine</module>
@@ -316,6 +319,21 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-topology</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-overload</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-filesystem</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-transport</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

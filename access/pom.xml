@@ -24,6 +24,18 @@
       <artifactId>tallyring-topology</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-overload</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
     </dependency>

@@ -26,6 +26,14 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-overload</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-access</artifactId>
     </dependency>
     <dependency>

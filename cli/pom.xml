@@ -18,6 +18,14 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-node</artifactId>
     </dependency>
     <dependency>

@@ -25,6 +25,10 @@
       <artifactId>tallyring-topology</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-transport</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>
     </dependency>

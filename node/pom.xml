@@ -18,6 +18,14 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-overload</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-shard-server</artifactId>
     </dependency>
     <dependency>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-client</artifactId>
     </dependency>
     <dependency>

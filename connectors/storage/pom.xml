@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-connection</artifactId>
     </dependency>
     <!-- The JDK's HTTP client replaces the two that the SDK brings by default. -->

@@ -45,6 +45,11 @@
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-transport</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
         <artifactId>tallyring-kafka</artifactId>
         <version>${project.version}</version>
       </dependency>

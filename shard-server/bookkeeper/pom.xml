@@ -22,6 +22,14 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-filesystem</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-shard-server</artifactId>
     </dependency>
     <dependency>

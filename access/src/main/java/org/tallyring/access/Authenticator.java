@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.certificate.CertificateNames;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
 
 /** Identifies callers by bearer token, JWT or client certificate. Thread-safe. */
 public final class Authenticator {

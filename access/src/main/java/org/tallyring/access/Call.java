@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.MethodPolicy.Lifetime;
 import org.tallyring.access.RequiredPermission.Scope;
-import org.tallyring.access.overload.CallAdmitter;
-import org.tallyring.access.overload.CallClass;
-import org.tallyring.proto.call.Tasks;
+import org.tallyring.overload.CallAdmitter;
+import org.tallyring.overload.CallClass;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * One call, from its headers until its response has been written or its caller has left. It holds

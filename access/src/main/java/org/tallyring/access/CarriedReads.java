@@ -4,10 +4,10 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.overload.CallAdmitter;
-import org.tallyring.access.overload.CallClass;
-import org.tallyring.proto.call.DirectMethods;
-import org.tallyring.proto.call.Tasks;
+import org.tallyring.overload.CallAdmitter;
+import org.tallyring.overload.CallClass;
+import org.tallyring.transport.call.DirectMethods;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * Authorizes and admits the reads that the current call carries, each as its own call would be,

@@ -3,7 +3,7 @@ package org.tallyring.access;
 import io.grpc.StatusRuntimeException;
 import java.time.InstantSource;
 import java.util.function.Consumer;
-import org.tallyring.access.overload.CallAdmitter;
+import org.tallyring.overload.CallAdmitter;
 
 /**
  * Authenticates, bounds and admits the calls of one server, whatever their protocol. Each {@link

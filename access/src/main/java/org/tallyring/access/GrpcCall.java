@@ -25,12 +25,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.overload.CallClass;
-import org.tallyring.proto.call.Tasks;
+import org.tallyring.overload.CallClass;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * Leads one gRPC call through the {@link Gate} to its handler, on either port. The transport

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.tallyring.access.MethodPolicy.Lifetime;
 import org.tallyring.access.RequiredPermission.Scope;
-import org.tallyring.access.overload.CallClass;
+import org.tallyring.overload.CallClass;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;

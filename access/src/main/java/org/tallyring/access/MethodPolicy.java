@@ -1,7 +1,7 @@
 package org.tallyring.access;
 
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.overload.CallClass;
+import org.tallyring.overload.CallClass;
 
 /**
  * What the {@link Gate} enforces for the calls of an RPC or a REST route.

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetWebhookRequest;
@@ -33,6 +32,7 @@ import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.transport.credential.ShownToken;
 
 /** Authorization and auditing in the order in which a shard applies them. */
 final class AuditedCallsTest {

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 final class DeniedCallLogTest {
   private final List<String> lines = new ArrayList<>();

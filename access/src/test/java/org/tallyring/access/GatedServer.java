@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.CallAdmitter;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.overload.CallAdmitter;
 
 /** Starts an in-process server whose services are behind a gate. */
 final class GatedServer {

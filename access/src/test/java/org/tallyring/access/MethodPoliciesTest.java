@@ -37,9 +37,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.transport.credential.ShownToken;
 
 /**
  * Every gRPC method that there is, called about the namespace "shop" by everybody that there is.

@@ -69,7 +69,7 @@ final class ArchitectureTest {
         .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..", "io.grpc..")
         .orShould()
         .accessTargetWhere(AMBIENT_STATE)
-        .check(new ClassFileImporter().importUrls(MainClasses.in("access")));
+        .check(new ClassFileImporter().importUrls(MainClasses.in("overload")));
   }
 
   @Test

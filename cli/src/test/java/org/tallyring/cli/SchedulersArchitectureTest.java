@@ -29,7 +29,8 @@ final class SchedulersArchitectureTest {
         .check(
             new ClassFileImporter()
                 .importUrls(
-                    MainClasses.in("access", "aggregator", "cli", "export", "kafka", "node")));
+                    MainClasses.in(
+                        "access", "aggregator", "cli", "export", "kafka", "node", "overload")));
   }
 
   /**
@@ -48,6 +49,7 @@ final class SchedulersArchitectureTest {
                     "client",
                     "mapping",
                     "node",
+                    "overload",
                     "query",
                     "shardserver",
                     "topology"));

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.thread.DaemonThreads;
-import org.tallyring.proto.thread.TimerThread;
+import org.tallyring.transport.thread.DaemonThreads;
+import org.tallyring.transport.thread.TimerThread;
 
 /**
  * Runs the callbacks of futures and watches in order, on one thread. If a callback blocks while

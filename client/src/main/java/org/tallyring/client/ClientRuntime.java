@@ -22,11 +22,11 @@ import org.tallyring.client.recording.MetricCatalog;
 import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.RecordingSettings;
 import org.tallyring.client.topology.TopologyFeed;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.thread.DaemonThreads;
-import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.thread.DaemonThreads;
+import org.tallyring.transport.thread.TimerThread;
 
 /**
  * Owns the threads, connections and recorders of a client, and flushes and closes them.

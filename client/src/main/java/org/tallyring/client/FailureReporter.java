@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.thread.DaemonThreads;
+import org.tallyring.transport.thread.DaemonThreads;
 
 /**
  * Passes failed increments to the {@code onFailure} listener, one call at a time on its own thread.

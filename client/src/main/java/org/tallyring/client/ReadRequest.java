@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.transport.round.SmallReads;
 
 /**
  * A unary request to the cluster, for blocking or asynchronous execution.

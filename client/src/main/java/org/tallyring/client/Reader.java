@@ -24,8 +24,6 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.RoundChannels;
-import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.ErrorReason;
@@ -33,6 +31,8 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.transport.round.RoundChannels;
+import org.tallyring.transport.thread.TimerThread;
 
 /**
  * Sends the client's requests to the cluster, and fails the open ones when it is closed.

@@ -14,6 +14,7 @@ import java.util.concurrent.Callable;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.transport.channel.ChannelCache;
 
 /**
  * Checks that the application provides the client's libraries, in versions that work together. The
@@ -59,6 +60,7 @@ final class RequiredLibraries {
     require("grpc-util", GRPC, () -> AdvancedTlsX509TrustManager.class);
     require("grpc-protobuf", GRPC, () -> ProtoUtils.class);
     require("grpc-protobuf-lite", GRPC, () -> Class.forName(LITE_MARSHALLERS));
+    require("tallyring-transport", add("tallyring.transport"), () -> ChannelCache.class);
     require("grpc-netty-shaded", GRPC, () -> NettyChannelBuilder.class);
     require("grpc-core", GRPC, () -> NettyChannelBuilder.forTarget("localhost"));
     warnOfMixedVersions();

@@ -13,11 +13,11 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.recording.CountedOutcome;
 import org.tallyring.client.recording.Recorder;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.credential.ShownToken;
 
 /**
  * A connection to a cluster. It records increments in one namespace exactly once, with batching and

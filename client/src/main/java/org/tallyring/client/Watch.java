@@ -21,9 +21,9 @@ import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * Subscribes to a stream of results, and resubscribes at the next server when it breaks, or when

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.ManualLoop;
 import org.tallyring.client.topology.TopologyFeed;
-import org.tallyring.proto.thread.TimerThread;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.transport.thread.TimerThread;
 
 /** Tests reads and watches with two aggregators, in virtual time. */
 final class StalledServerTest {

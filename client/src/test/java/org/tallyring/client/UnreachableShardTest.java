@@ -26,7 +26,7 @@ import org.tallyring.client.recording.RecordingSettings;
 import org.tallyring.client.recording.Row;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.client.topology.TopologyFeed;
-import org.tallyring.proto.thread.TimerThread;
+import org.tallyring.transport.thread.TimerThread;
 
 /**
  * Tests writes and counts whose owner the client cannot reach, in virtual time. Shard n owns range

@@ -41,9 +41,6 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
@@ -63,6 +60,9 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** Tests a cluster with TLS and authentication through the client, REST and the CLI. */
 @Tag(Tier.INTEGRATIONS)

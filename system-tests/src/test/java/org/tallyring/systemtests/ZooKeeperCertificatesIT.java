@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.access.certificate.CertificateAuthority;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** ZooKeeper's client port tells a server's certificate from a caller's of the same CA. */
 @Tag(Tier.INTEGRATIONS)

@@ -7,7 +7,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
-import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /**
  * Tells the servers' certificates from those that the same CA has signed for callers. ZooKeeper and

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** Tests issuing and reloading certificates, and the errors for invalid files. */
 final class CertificateFilesTest {

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -28,6 +27,7 @@ import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.query.merge.ScanMerge;
 import org.tallyring.query.plan.Levels;
+import org.tallyring.transport.call.FanOut;
 
 /** Runs scans on the live shards and merges their results. Thread-safe and never blocking. */
 public final class ClusterScans {

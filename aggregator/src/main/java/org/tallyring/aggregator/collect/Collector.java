@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
@@ -24,6 +23,7 @@ import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.internal.v1.RankingId;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.RankingKey;
+import org.tallyring.transport.call.Tasks;
 
 /*
  * At most one call per shard is in flight. Its timeout is shorter than the period, and a hung shard

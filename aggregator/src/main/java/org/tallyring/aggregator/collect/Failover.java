@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.ShardCalls.Retry;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.call.Tasks;
 
 /** Tries the shards in order until a call succeeds or must not be retried. */
 final class Failover<R> {

@@ -11,9 +11,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.DeadlineQueue;
-import org.tallyring.proto.call.DirectMethods;
-import org.tallyring.proto.call.LocalShard;
+import org.tallyring.transport.call.DeadlineQueue;
+import org.tallyring.transport.call.DirectMethods;
+import org.tallyring.transport.call.LocalShard;
 
 /**
  * Calls a shard of this process without gRPC. As over gRPC, a call fails at its deadline and when

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.TopologyFeed;
-import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.transport.call.LocalShard;
 
 /** Discovers the cluster through the addresses of seed shards. Thread-safe. */
 public final class SeededCluster implements Cluster, AutoCloseable {

@@ -23,11 +23,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.SendTracker;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.RoundChannels;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.call.SendTracker;
+import org.tallyring.transport.round.RoundChannels;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * Unary calls to shards, over gRPC or within this process. Thread-safe and never blocking; futures

@@ -8,12 +8,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.plan.QueryErrors;
 import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.transport.call.Tasks;
 
 /** One subscriber of a query over gRPC. */
 final class ResultWatch<R> implements QueryWatches.Watcher {

@@ -19,10 +19,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Call;
 import org.tallyring.access.Transport;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.call.Tasks;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * What the codecs of gRPC and REST share: the headers of a request, its timeout and its end. The

@@ -37,9 +37,9 @@ import org.tallyring.access.Blocking;
 import org.tallyring.access.Gate;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerLimits;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.web.http.RestApi;
-import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** Serves gRPC and REST on one port, over HTTP/1.1 and HTTP/2. Nothing blocks its event loops. */
 public final class PublicPort implements AutoCloseable {

@@ -4,7 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.round.Scheduler;
+import org.tallyring.transport.round.Scheduler;
 
 /** An event loop of the port. After the port has closed, it drops its tasks with their calls. */
 record RequestLoop(EventExecutor thread) implements Scheduler {

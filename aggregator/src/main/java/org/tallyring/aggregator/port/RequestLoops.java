@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.port;
 
 import java.time.Duration;
-import org.tallyring.proto.round.Scheduler;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * Keeps the work of a request on its own event loop, which has to write the response anyway. On any

@@ -25,7 +25,6 @@ import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.PageCursor;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -42,6 +41,7 @@ import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PageTokens;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.Resolved;
+import org.tallyring.transport.round.Scheduler;
 
 /** Runs queries: the one entry point for REST, gRPC and streams. Thread-safe and never blocking. */
 public final class Queries {

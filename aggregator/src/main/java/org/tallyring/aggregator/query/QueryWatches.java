@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
@@ -18,6 +17,7 @@ import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * The queries that have subscribers. Each is run periodically, once for all of its subscribers.

@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * Retries a query that lacks ranges, so that a hand-off or a short failover only delays it.

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.Rounds;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.transport.round.Rounds;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * Runs concurrent queries for ranks in the same ranking as one query for several keys. They then

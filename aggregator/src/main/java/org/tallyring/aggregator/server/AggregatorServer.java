@@ -23,13 +23,13 @@ import org.tallyring.access.MethodTable;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.AdmissionControl;
 import org.tallyring.aggregator.port.PublicPort;
 import org.tallyring.aggregator.web.ProcessHealth;
 import org.tallyring.aggregator.web.http.AllowedOrigins;
 import org.tallyring.aggregator.web.http.RestApi;
-import org.tallyring.proto.call.LocalShard;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.transport.call.LocalShard;
+import org.tallyring.transport.credential.Credentials;
 
 /*
  * Startup: discovery starts first, and runs concurrently with the slower construction of the HTTP

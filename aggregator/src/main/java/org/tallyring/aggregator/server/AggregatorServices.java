@@ -10,8 +10,6 @@ import java.util.function.Function;
 import org.tallyring.access.Blocking;
 import org.tallyring.access.CarriedReads;
 import org.tallyring.access.MethodTable;
-import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.aggregator.cache.ScanCache;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
@@ -38,12 +36,14 @@ import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
-import org.tallyring.proto.call.DirectMethods;
-import org.tallyring.proto.call.LocalShard;
-import org.tallyring.proto.round.ReadRoundService;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.overload.CallAdmitter;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.transport.call.DirectMethods;
+import org.tallyring.transport.call.LocalShard;
+import org.tallyring.transport.round.ReadRoundService;
 
 /** Wires together an aggregator's state and services. Thread-safe. */
 final class AggregatorServices implements AutoCloseable {

@@ -11,11 +11,11 @@ import org.tallyring.access.Call;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.web.http.ResponseStream;
 import org.tallyring.aggregator.web.http.RestResponse;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.CompleteRanking;
 import org.tallyring.query.text.ResultTable;
+import org.tallyring.transport.call.Tasks;
 
 /** Writes the result of one query as CSV. */
 final class CsvResponse {

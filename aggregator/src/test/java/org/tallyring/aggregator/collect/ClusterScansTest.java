@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -30,6 +29,7 @@ import org.tallyring.proto.window.Intervals;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.call.DirectMethods;
 
 final class ClusterScansTest {
 

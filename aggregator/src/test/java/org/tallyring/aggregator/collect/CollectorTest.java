@@ -27,7 +27,6 @@ import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.merge.MergedTopK;
 import org.tallyring.aggregator.merge.RangeMerge;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -37,6 +36,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.RankingKey;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.call.DirectMethods;
 
 final class CollectorTest {
 

@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.ManualEventLoop;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.call.DirectMethods;
 
 final class InProcessShardTest {
   private static final ScanResponse RESPONSE = ScanResponse.getDefaultInstance();

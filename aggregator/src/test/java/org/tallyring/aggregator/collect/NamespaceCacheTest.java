@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.transport.call.DirectMethods;
 
 final class NamespaceCacheTest {
 

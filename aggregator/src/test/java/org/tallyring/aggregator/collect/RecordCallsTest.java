@@ -19,7 +19,6 @@ import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.fake.MovableClock;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.recording.Marks;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -29,6 +28,7 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.transport.call.DirectMethods;
 
 final class RecordCallsTest {
 

@@ -32,7 +32,6 @@ import org.tallyring.aggregator.fake.TcpShards;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -52,6 +51,7 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.transport.call.DirectMethods;
 
 final class ShardCallsTest {
 

@@ -14,13 +14,13 @@ import org.tallyring.access.Gate;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.CallAdmitter;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.RestTransport;
 import org.tallyring.aggregator.web.http.Routes;
-import org.tallyring.proto.round.Scheduler;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.overload.CallAdmitter;
+import org.tallyring.transport.round.Scheduler;
 
 /** A POST request to an open server, without a connection. */
 public record FakeRequest(Map<String, String> fields) implements RestTransport {

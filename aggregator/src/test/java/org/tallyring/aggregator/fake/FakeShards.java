@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
@@ -32,7 +31,6 @@ import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
-import org.tallyring.proto.round.ReadRoundService;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -97,6 +95,8 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.call.DirectMethods;
+import org.tallyring.transport.round.ReadRoundService;
 
 /**
  * Fake shards for aggregator tests, without journal or coordination. Thread-safe; changes are

@@ -34,13 +34,13 @@ import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.testkit.ManualScheduler;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.round.Scheduler;
 
 /** Counts the calls that concurrent reads make to the shards. */
 final class CombinedReadsTest {

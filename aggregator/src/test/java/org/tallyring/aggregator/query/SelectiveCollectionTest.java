@@ -29,7 +29,6 @@ import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -39,6 +38,7 @@ import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.call.DirectMethods;
 
 /** Queries of a cluster whose shards publish only the selected rankings. */
 final class SelectiveCollectionTest {

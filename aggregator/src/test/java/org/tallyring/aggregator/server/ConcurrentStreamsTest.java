@@ -21,12 +21,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.access.certificate.CertificateAuthority;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.BackUpRangeRequest;
 import org.tallyring.proto.v1.BackUpRangeResponse;
 import org.tallyring.testkit.Waits;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
 
 /** Tests streams that fill one TLS connection together, as those of a backup do. */
 final class ConcurrentStreamsTest {

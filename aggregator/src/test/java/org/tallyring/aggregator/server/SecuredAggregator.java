@@ -16,8 +16,8 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** A {@link RunningAggregator} that requires tokens and keeps its audit log in memory. */
 final class SecuredAggregator implements AutoCloseable {

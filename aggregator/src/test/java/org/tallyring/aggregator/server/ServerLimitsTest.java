@@ -45,7 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.overload.RequestMemory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;

@@ -12,7 +12,7 @@ import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.load.MetricsPages;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 /** A {@code tally standalone} process with default settings, which can be killed and restarted. */
 final class AgedServer {

@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.loop.NetworkLoop;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetRankRequest;
@@ -28,6 +27,7 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.transport.credential.Credentials;
 
 /** Makes the calls of one namespace without retries, each at a random node. Thread-safe. */
 final class StubCalls implements AutoCloseable {

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.load.LoadCredentials;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /**
  * A server that a load calls as its administrator.

@@ -18,8 +18,8 @@ import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.load.MetricsPages;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * Prepares and observes a {@link GeneratedCluster} with any number of shards, in a temporary

@@ -2,7 +2,7 @@ package org.tallyring.load;
 
 import java.util.function.UnaryOperator;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * The identity and TLS settings of a load's connections.

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 /** Scrapes the servers' resource usage from their Prometheus endpoints. */
 public final class MetricsPages implements Supplier<ServerFigures> {

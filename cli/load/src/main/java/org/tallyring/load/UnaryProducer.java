@@ -13,13 +13,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.tallyring.load.keys.ZipfKeys;
-import org.tallyring.proto.channel.ChannelCache;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.transport.channel.ChannelCache;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * Sends one {@code Record} call per increment, as a client in another language would: without

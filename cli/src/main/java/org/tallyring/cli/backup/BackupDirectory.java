@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.file.DurableFiles;
+import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.storage.DirectoryStore;
 import org.tallyring.topology.name.NameRules;

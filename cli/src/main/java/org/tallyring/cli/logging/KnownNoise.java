@@ -81,7 +81,7 @@ public final class KnownNoise extends Filter<ILoggingEvent> {
           "org.apache.zookeeper.server.NIOServerCnxn",
           "org.apache.zookeeper.server.NettyServerCnxn",
           "org.tallyring.client.topology.TopologyFeed",
-          "org.tallyring.proto.channel.ConnectTimeout");
+          "org.tallyring.transport.channel.ConnectTimeout");
 
   private static volatile boolean votersMayBeAbsent;
 

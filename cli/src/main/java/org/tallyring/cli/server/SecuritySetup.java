@@ -19,9 +19,9 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.cli.config.SecurityConfig;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** Builds a server's TLS, authentication and audit logging from its configuration. */
 final class SecuritySetup {

@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.cli.config.StorageTls;
 import org.tallyring.node.zookeeper.ZooKeeperPort;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.shardserver.coordination.curator.ZooKeeperTls;
 import org.tallyring.shardserver.journal.transport.BookieTls;
 import org.tallyring.shardserver.loop.LoggingScheduler;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * Enables TLS for ZooKeeper and BookKeeper. The settings are process-wide, and must be applied

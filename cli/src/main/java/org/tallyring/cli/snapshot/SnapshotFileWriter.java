@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
-import org.tallyring.proto.file.DurableFiles;
+import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.proto.internal.v1.PortableBlock;
 import org.tallyring.proto.internal.v1.PortableEnd;
 

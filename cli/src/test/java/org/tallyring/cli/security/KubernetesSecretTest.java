@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** Tests against a fake Kubernetes API server that holds one secret. */
 final class KubernetesSecretTest {

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.loop.NetworkLoop;
-import org.tallyring.proto.channel.ChannelCache;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.thread.DaemonThreads;
+import org.tallyring.transport.channel.ChannelCache;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.thread.DaemonThreads;
 
 /**
  * The channels of a client or an aggregator to the servers. {@link ChannelCache} replaces those

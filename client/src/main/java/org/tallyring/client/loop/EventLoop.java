@@ -1,7 +1,7 @@
 package org.tallyring.client.loop;
 
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.proto.round.Scheduler;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * A single thread and its clock. State that is confined to one loop needs no locks, and a manual

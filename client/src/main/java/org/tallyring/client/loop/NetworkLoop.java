@@ -9,7 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.thread.DaemonThreads;
+import org.tallyring.transport.thread.DaemonThreads;
 
 /**
  * An {@link EventLoop} whose thread also does the I/O of the channels passed to {@link #connect}.

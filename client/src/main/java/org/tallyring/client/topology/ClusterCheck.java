@@ -17,11 +17,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
-import org.tallyring.proto.channel.ReleaseCheck;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.transport.channel.ReleaseCheck;
 
 /**
  * Fails the calls to one address with UNAVAILABLE while its server belongs to another cluster, or

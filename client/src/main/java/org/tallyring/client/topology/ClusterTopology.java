@@ -5,13 +5,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.channel.ReleaseCheck;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.transport.channel.ReleaseCheck;
 
 /** A complete snapshot of the cluster's topology. Immutable. */
 public final class ClusterTopology {

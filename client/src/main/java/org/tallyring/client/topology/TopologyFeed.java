@@ -25,8 +25,8 @@ import org.tallyring.client.channel.Reachability;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.Topology;
+import org.tallyring.transport.call.LocalShard;
 
 /**
  * Subscribes to the cluster's topology, and fails the calls to shards that drop out of it.

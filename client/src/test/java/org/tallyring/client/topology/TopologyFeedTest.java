@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.ManualLoop;
-import org.tallyring.proto.call.DirectMethods;
-import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
+import org.tallyring.transport.call.DirectMethods;
+import org.tallyring.transport.call.LocalShard;
 
 final class TopologyFeedTest {
 

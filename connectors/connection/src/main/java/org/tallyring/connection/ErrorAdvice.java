@@ -9,10 +9,10 @@ import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** Turns a failed call into a one-line error that says what failed and what to do. */
 public final class ErrorAdvice {

@@ -12,7 +12,7 @@ import java.time.Duration;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * Calls an aggregator over gRPC-Web, which is HTTP/1.1 with the status in a trailing frame. Accepts

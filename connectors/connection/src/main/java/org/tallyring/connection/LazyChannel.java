@@ -5,7 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import org.tallyring.proto.channel.ChannelCache;
+import org.tallyring.transport.channel.ChannelCache;
 
 /** A channel that is created on first use, and again after it has failed. Thread-safe. */
 final class LazyChannel extends Channel implements AutoCloseable {

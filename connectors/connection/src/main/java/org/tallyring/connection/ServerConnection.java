@@ -29,9 +29,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.channel.ChannelCache;
-import org.tallyring.proto.channel.ReleaseCheck;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
@@ -40,6 +37,9 @@ import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.transport.channel.ChannelCache;
+import org.tallyring.transport.channel.ReleaseCheck;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * A blocking connection to one server, usually an aggregator. Thread-safe.

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** Tests the wire format against a fake server. The system tests use a real aggregator. */
 final class GrpcWebConnectionTest {

@@ -22,7 +22,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Topology;
@@ -30,6 +29,7 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc.TopologyServiceBlockingStub;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
+import org.tallyring.transport.credential.ShownToken;
 
 /** A running command continues with a replaced token file once its old token is revoked. */
 final class TokenRenewalTest {

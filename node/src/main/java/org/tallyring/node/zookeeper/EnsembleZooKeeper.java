@@ -36,7 +36,7 @@ import org.apache.zookeeper.util.ServiceUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.file.DurableFiles;
+import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.coordination.curator.ServerProbe;
 
 /**

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.v1.GetUsageResponse;
 import org.tallyring.proto.v1.KindUsage;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -21,6 +20,7 @@ import org.tallyring.shardserver.ownership.term.DiskShares;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.shardserver.read.ShardFanOut;
+import org.tallyring.transport.call.FanOut;
 
 /** Measures this shard's part of a usage report. Blocks. */
 public final class LocalUsage {

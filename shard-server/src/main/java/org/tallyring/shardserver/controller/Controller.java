@@ -14,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.v1.Decision;
@@ -28,6 +27,7 @@ import org.tallyring.topology.planning.AssignmentPlan;
 import org.tallyring.topology.planning.AssignmentPlanner;
 import org.tallyring.topology.planning.Move;
 import org.tallyring.topology.planning.RangeLoads;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * Assigns ranges to shards. Every shard runs a controller, but only the elected one acts.

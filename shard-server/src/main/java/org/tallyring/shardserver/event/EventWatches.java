@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
 import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
@@ -19,6 +18,7 @@ import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.quota.NamespaceQuota;
 import org.tallyring.shardserver.quota.Quotas;
+import org.tallyring.transport.call.Tasks;
 
 /** Tracks the cluster-wide watches that this shard serves. Thread-safe. */
 public final class EventWatches {

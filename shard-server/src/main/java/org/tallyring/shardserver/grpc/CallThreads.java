@@ -10,8 +10,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.MethodPolicies;
-import org.tallyring.proto.round.Scheduler;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.transport.round.Scheduler;
 
 /**
  * Selects the executor for each call. Those whose policy allows it stay on the transport's event

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.AuditLog;
 import org.tallyring.access.Blocking;
 import org.tallyring.access.MethodTable;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
@@ -34,6 +33,7 @@ import org.tallyring.shardserver.peer.PartStreams;
 import org.tallyring.shardserver.peer.RequestReader;
 import org.tallyring.shardserver.peer.ResponseWriter;
 import org.tallyring.shardserver.peer.ShardParts;
+import org.tallyring.transport.call.DirectMethods;
 
 /**
  * The cold RPCs of a shard: a row per method, with its route and its handler. Fill it before the

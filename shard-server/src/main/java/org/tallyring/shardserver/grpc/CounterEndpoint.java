@@ -6,7 +6,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
-import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceImplBase;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
@@ -23,6 +22,7 @@ import org.tallyring.shardserver.read.SeriesReader;
 import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.RecordStreamHandler;
 import org.tallyring.shardserver.write.WriteQueue;
+import org.tallyring.transport.round.SmallReads;
 
 /** The hot methods of CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {

@@ -11,7 +11,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.tallyring.access.Blocking;
 import org.tallyring.access.MethodPolicy;
-import org.tallyring.proto.call.DirectMethods.Handler;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
@@ -19,6 +18,7 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.write.WriteQueue;
+import org.tallyring.transport.call.DirectMethods.Handler;
 
 /**
  * Gives the calls of an aggregator in this process the limits and errors of the RPCs. The

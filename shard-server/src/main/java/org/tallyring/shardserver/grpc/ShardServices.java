@@ -20,16 +20,10 @@ import org.tallyring.access.GrpcJavaCodec;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.CallAdmitter;
-import org.tallyring.proto.call.DeadlineQueue;
-import org.tallyring.proto.call.DirectMethods;
-import org.tallyring.proto.call.LocalShard;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.overload.CallAdmitter;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
-import org.tallyring.proto.round.ReadRoundService;
-import org.tallyring.proto.round.Scheduler;
-import org.tallyring.proto.round.SmallReads;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -58,6 +52,12 @@ import org.tallyring.shardserver.write.BatchRouter;
 import org.tallyring.shardserver.write.RowRecorder;
 import org.tallyring.shardserver.write.WriteQueue;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.transport.call.DeadlineQueue;
+import org.tallyring.transport.call.DirectMethods;
+import org.tallyring.transport.call.LocalShard;
+import org.tallyring.transport.round.ReadRoundService;
+import org.tallyring.transport.round.Scheduler;
+import org.tallyring.transport.round.SmallReads;
 
 /** Wires together a shard's gRPC services, independently of the transport. */
 public final class ShardServices implements LocalShard, AutoCloseable {

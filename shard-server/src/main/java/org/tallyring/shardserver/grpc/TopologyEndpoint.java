@@ -10,7 +10,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import org.tallyring.proto.call.LocalShard;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.Topology;
@@ -18,6 +17,7 @@ import org.tallyring.proto.v1.TopologyServiceGrpc.TopologyServiceImplBase;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.transport.call.LocalShard;
 
 /**
  * Serves the topology from the latest cluster view. Slow watchers skip intermediate updates.

@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.ownership.term.HandOffRequests;
 import org.tallyring.shardserver.ownership.term.HandOffResult;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * Moves one range from its current owner to this shard.

@@ -22,7 +22,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.FileRegion;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -36,6 +35,7 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.ownership.term.ShardContext;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * Keeps warm standbys of the ranges that this shard would get if their owner failed. Thread-safe.

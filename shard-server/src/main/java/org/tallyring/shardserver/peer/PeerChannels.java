@@ -25,8 +25,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.tallyring.access.MethodPolicy;
-import org.tallyring.proto.channel.ChannelCache;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
@@ -37,6 +35,8 @@ import org.tallyring.proto.v1.ListRangesResponse;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.transport.channel.ChannelCache;
+import org.tallyring.transport.credential.Credentials;
 
 /** The channels to other shards. {@link ChannelCache} replaces those that fail. Thread-safe. */
 public final class PeerChannels implements AutoCloseable {

@@ -13,7 +13,6 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.KeptFrom;
 import org.tallyring.proto.internal.v1.QueryCountsRequest;
@@ -50,6 +49,7 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
+import org.tallyring.transport.call.FanOut;
 
 /** Serves GetCounts from the local ranges and from the owners of the other ranges. */
 public final class CountsReader {

@@ -4,7 +4,6 @@ import static org.tallyring.access.Blocking.await;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -13,6 +12,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.ShardParts;
+import org.tallyring.transport.call.FanOut;
 
 /** Sums the statistics of a namespace's metrics over the local ranges and all peers. Blocks. */
 public final class MetricStatsReader {

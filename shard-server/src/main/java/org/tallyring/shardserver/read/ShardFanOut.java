@@ -22,9 +22,6 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.FanOut;
-import org.tallyring.proto.call.FanOut.Part;
-import org.tallyring.proto.call.FanOut.Result;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeVersion;
@@ -42,6 +39,9 @@ import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.transport.call.FanOut;
+import org.tallyring.transport.call.FanOut.Part;
+import org.tallyring.transport.call.FanOut.Result;
 
 /**
  * Reads ranges at their owners: on the event loops of local ranges, and with one call to each peer.

@@ -19,7 +19,6 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.FanOut;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
@@ -29,6 +28,7 @@ import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.ShardParts;
 import org.tallyring.topology.name.KeyRules;
+import org.tallyring.transport.call.FanOut;
 
 /** Reads the counted positions of a source from the local ranges and all peers. Blocks. */
 public final class SourcePositionsReader {

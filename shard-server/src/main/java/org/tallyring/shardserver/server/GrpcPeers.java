@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.TellTimeRequest;
 import org.tallyring.proto.internal.v1.TellTimeResponse;
@@ -18,6 +17,7 @@ import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.ClusterHeader;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.PeerHandOffs;
+import org.tallyring.transport.credential.Credentials;
 
 /**
  * Calls other shards over gRPC. Heartbeats and hand-offs have their own connections, so that other

@@ -23,8 +23,8 @@ import org.tallyring.access.Grant;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /**
  * Serves {@code GET /metrics} in the Prometheus text format, and three probes that return 200 or

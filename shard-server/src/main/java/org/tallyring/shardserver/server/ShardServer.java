@@ -20,10 +20,8 @@ import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.CallAdmitter;
-import org.tallyring.proto.call.LocalShard;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.overload.CallAdmitter;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.shardserver.alert.Alerts;
@@ -47,6 +45,8 @@ import org.tallyring.shardserver.ownership.term.EventSource;
 import org.tallyring.shardserver.peer.ClusterHeader;
 import org.tallyring.shardserver.status.Problem;
 import org.tallyring.shardserver.status.StatusReports;
+import org.tallyring.transport.call.LocalShard;
+import org.tallyring.transport.credential.Credentials;
 
 /** Serves a {@link Shard} over gRPC, and runs its webhooks and its replica monitor. */
 public final class ShardServer implements AutoCloseable {

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.internal.v1.JournalHold;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -34,6 +33,7 @@ import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.disk.Takeover;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.topology.planning.Reason;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** Derives the verdict and the problems of a cluster. Its limits are those of the alert rules. */
 final class Diagnosis {

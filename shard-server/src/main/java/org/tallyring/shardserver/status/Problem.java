@@ -2,8 +2,8 @@ package org.tallyring.shardserver.status;
 
 import java.util.List;
 import java.util.Locale;
-import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.v1.StatusProblem;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** The findings of a status, in the order of their display: causes precede their effects. */
 public enum Problem {

@@ -38,7 +38,6 @@ import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.Values;
-import org.tallyring.proto.round.Rounds;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -56,6 +55,7 @@ import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.transport.round.Rounds;
 
 /**
  * The execution of one scan request on one shard.

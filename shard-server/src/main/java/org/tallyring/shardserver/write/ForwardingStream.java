@@ -21,7 +21,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.SendTracker;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceStub;
@@ -33,6 +32,7 @@ import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.memory.InFlightBudget;
+import org.tallyring.transport.call.SendTracker;
 
 /**
  * Forwards batches to one peer over a single stream. A call per batch would cost more than the

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.recording.Marks;
@@ -28,6 +27,7 @@ import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.write.RowBatches.Part;
 import org.tallyring.shardserver.write.RowBatches.RangeBatch;
+import org.tallyring.transport.call.DeadlineQueue;
 
 /**
  * Sends the parts of one round of a request, sequentially per range, and records their outcomes.

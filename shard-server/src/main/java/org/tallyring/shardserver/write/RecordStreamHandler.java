@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.Call;
-import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.overload.RequestMemory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.namespace.Namespaces;

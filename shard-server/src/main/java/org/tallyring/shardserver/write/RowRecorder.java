@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -30,6 +29,7 @@ import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.read.CountsReader;
 import org.tallyring.shardserver.write.RowBatches.RangeBatch;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.transport.call.DeadlineQueue;
 
 /**
  * Records the row-wise increments of a unary request.

@@ -11,13 +11,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.admission.BatchResponses;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.transport.call.DeadlineQueue;
 
 /**
  * Starts the small unary writes of a shard in <em>groups</em>. A group shares one message to each

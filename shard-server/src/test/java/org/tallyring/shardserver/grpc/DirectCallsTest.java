@@ -23,8 +23,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.proto.call.DeadlineQueue;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanServiceGrpc;
@@ -37,6 +35,8 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.write.WriteQueue;
+import org.tallyring.transport.call.DeadlineQueue;
+import org.tallyring.transport.call.DirectMethods;
 
 final class DirectCallsTest {
 

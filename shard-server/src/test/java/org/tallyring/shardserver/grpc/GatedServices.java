@@ -10,8 +10,8 @@ import org.tallyring.access.GrpcJavaCodec;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.MethodTable;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.access.overload.AdmissionControl;
-import org.tallyring.access.overload.CallAdmitter;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.overload.CallAdmitter;
 
 /** Serves a test's service behind the gate of an open server. */
 final class GatedServices {

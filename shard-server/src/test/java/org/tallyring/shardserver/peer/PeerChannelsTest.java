@@ -14,7 +14,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 final class PeerChannelsTest {
 

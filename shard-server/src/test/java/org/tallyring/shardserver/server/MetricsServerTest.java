@@ -27,8 +27,8 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** Tests the HTTP endpoints for metrics and probes. */
 final class MetricsServerTest {

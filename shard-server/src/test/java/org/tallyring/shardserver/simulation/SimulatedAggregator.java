@@ -16,10 +16,10 @@ import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.client.loop.EventLoop;
-import org.tallyring.proto.call.DirectMethods;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.shardserver.grpc.AggregatorCalls;
+import org.tallyring.transport.call.DirectMethods;
 
 /** The aggregator's production ranking collection, in a simulated process. */
 final class SimulatedAggregator implements Cluster, EventLoop {

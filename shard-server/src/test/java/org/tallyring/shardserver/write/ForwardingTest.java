@@ -16,7 +16,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceImplBase;
 import org.tallyring.proto.internal.v1.RecordForwardedRequest;
@@ -28,6 +27,7 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.testkit.Waits;
+import org.tallyring.transport.credential.Credentials;
 
 /** Tests forwarding over the network to a shard that is temporarily down. */
 final class ForwardingTest {

@@ -9,12 +9,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.tallyring.proto.call.DeadlineQueue;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.shardserver.admission.Sender;
 import org.tallyring.testkit.ManualScheduler;
+import org.tallyring.transport.call.DeadlineQueue;
 
 final class WriteQueueTest {
 

@@ -23,9 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordBatch;
@@ -41,6 +38,9 @@ import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** A token with the role {@code ingest} records on every interface, and learns no count. */
 @Tag(Tier.INTEGRATIONS)

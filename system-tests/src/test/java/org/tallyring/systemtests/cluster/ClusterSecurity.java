@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.access.CallerFile;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** TLS on every port of a cluster, tokens for callers and a login to ZooKeeper; or none of them. */
 public final class ClusterSecurity {

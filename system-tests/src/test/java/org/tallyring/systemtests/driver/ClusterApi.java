@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
@@ -40,6 +39,7 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.transport.credential.Credentials;
 
 /** Raw gRPC and REST access to a shard or aggregator, without the client library. Thread-safe. */
 public final class ClusterApi implements AutoCloseable {

@@ -18,8 +18,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.transport.credential.Credentials;
 
 /** A channel with the service config of the API's jar, as the gRPC guide builds it. Thread-safe. */
 public final class PlainChannel extends Channel implements AutoCloseable {

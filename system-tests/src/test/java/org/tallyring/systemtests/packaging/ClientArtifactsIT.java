@@ -329,6 +329,7 @@ final class ClientArtifactsIT {
   @CsvSource({
     "proto, tallyring-proto",
     "proto/topology, tallyring-topology",
+    "transport, tallyring-transport",
     "client, tallyring-client",
     "connectors/kafka, tallyring-kafka",
     "integrations/client-shaded, tallyring-client-shaded",

@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
@@ -47,6 +46,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.transport.credential.Credentials;
 
 /** Writes through a stub whose channel has a retry policy of gRPC. */
 @Tag(Tier.EXTENDED)

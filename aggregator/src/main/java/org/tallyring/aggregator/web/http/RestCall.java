@@ -10,11 +10,11 @@ import org.tallyring.access.Gate;
 import org.tallyring.access.Grant;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.RequiredPermission.Scope;
-import org.tallyring.access.overload.CallClass;
-import org.tallyring.proto.call.Tasks;
+import org.tallyring.overload.CallClass;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * Leads one REST request through the {@link Gate} to its route. Its steps run on the request's

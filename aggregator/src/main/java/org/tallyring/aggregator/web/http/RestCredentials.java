@@ -5,7 +5,7 @@ import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Role;
 import org.tallyring.access.Transport;
-import org.tallyring.access.overload.RequestMemory;
+import org.tallyring.overload.RequestMemory;
 import org.tallyring.topology.name.NameRules;
 
 /**

@@ -7,7 +7,7 @@ import org.tallyring.access.Call;
 import org.tallyring.access.Caller;
 import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
-import org.tallyring.proto.round.Scheduler;
+import org.tallyring.transport.round.Scheduler;
 
 /** An HTTP request that has arrived, as its route sees it. */
 public final class RestRequest {

@@ -2,7 +2,7 @@ package org.tallyring.aggregator.web.http;
 
 import java.util.Map;
 import org.tallyring.access.Transport;
-import org.tallyring.proto.round.Scheduler;
+import org.tallyring.transport.round.Scheduler;
 
 /** The connection's side of a {@link RestCall}. */
 public interface RestTransport extends Transport {

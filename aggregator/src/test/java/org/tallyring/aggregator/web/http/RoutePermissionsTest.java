@@ -33,8 +33,8 @@ import org.tallyring.aggregator.fake.FakeRequest;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.aggregator.web.RoutesTest;
-import org.tallyring.proto.credential.Credentials;
-import org.tallyring.proto.credential.ShownToken;
+import org.tallyring.transport.credential.Credentials;
+import org.tallyring.transport.credential.ShownToken;
 
 /** Calls every route for the namespace "shop" with every role, and without a token. */
 final class RoutePermissionsTest {

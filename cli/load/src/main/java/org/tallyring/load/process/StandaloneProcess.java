@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.load.MetricsPages;
 import org.tallyring.load.ServerFigures;
-import org.tallyring.proto.credential.Credentials;
+import org.tallyring.transport.credential.Credentials;
 
 /** A {@code tally standalone} process with an empty data directory. */
 public final class StandaloneProcess implements AutoCloseable {

@@ -6,7 +6,7 @@ import java.net.Socket;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /**
  * Supplies the TLS context for ZooKeeper clients and servers in this process. It is registered

@@ -13,7 +13,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.proto.call.Tasks;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.clock.RangeTime;
 import org.tallyring.shardserver.clock.ShardClock;
@@ -33,6 +32,7 @@ import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * The lifecycle of one range on this shard, from following or opening its journal until it is

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.access.certificate.ServerCertificates;
-import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.transport.credential.CertificateFiles;
 
 /** Tests TLS between the servers of an ensemble, using ZooKeeper's quorum sockets. */
 final class ZooKeeperTlsTest {

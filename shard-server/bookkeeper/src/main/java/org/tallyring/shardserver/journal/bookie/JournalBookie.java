@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
-import org.tallyring.proto.file.DurableFiles;
+import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.disk.DiskSpace;
 
 /**

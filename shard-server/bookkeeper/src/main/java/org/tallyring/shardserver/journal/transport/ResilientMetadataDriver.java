@@ -21,7 +21,7 @@ import org.apache.zookeeper.FailoverZooKeeperClient;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.call.Tasks;
+import org.tallyring.transport.call.Tasks;
 
 /**
  * BookKeeper's ZooKeeper metadata driver, with a {@link ResilientRegistrationClient} and a {@link

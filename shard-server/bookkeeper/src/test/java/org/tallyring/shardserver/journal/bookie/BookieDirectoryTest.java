@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.proto.file.DurableFiles;
+import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.RangeJournal;

@@ -1,5 +1,0 @@
-/** TLS certificates and bearer tokens of a process. */
-@NullMarked
-package org.tallyring.proto.credential;
-
-import org.jspecify.annotations.NullMarked;

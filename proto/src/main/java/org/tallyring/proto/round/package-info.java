@@ -1,8 +1,0 @@
-/**
- * Reads in rounds: concurrent counts and ranks share one call, from a client to a server and from a
- * server to its peers.
- */
-@NullMarked
-package org.tallyring.proto.round;
-
-import org.jspecify.annotations.NullMarked;
