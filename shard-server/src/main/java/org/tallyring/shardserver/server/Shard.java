@@ -14,7 +14,6 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.admin.RangeListing;
 import org.tallyring.shardserver.controller.Controller;
-import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.controller.ShardProbation;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
@@ -47,7 +46,7 @@ public final class Shard implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Shard.class);
 
   private final String id;
-  private final ShardServerSettings settings;
+  private final MemberSettings settings;
   private final Coordination coordination;
   private final RangeJournals journals;
   private final ScheduledExecutorService scheduler;
@@ -69,7 +68,7 @@ public final class Shard implements AutoCloseable {
 
   /** Does nothing before {@link #start}. */
   public Shard(
-      ShardServerSettings settings,
+      MemberSettings settings,
       Coordination coordination,
       RangeJournals journals,
       Peers peers,
@@ -96,9 +95,7 @@ public final class Shard implements AutoCloseable {
         new ShardRanges(
             context, journals, peers.handOffs(), coordination.namespaces(), loops, scheduler);
     listing = new RangeListing(id, watch, ranges, peers::listRanges);
-    ControllerSettings planning =
-        new ControllerSettings(
-            settings.rejoinGrace(), settings.expectedMembers(), settings.movesAtOnce());
+
     monitor =
         new PeerMonitor(
             id,
@@ -115,7 +112,13 @@ public final class Shard implements AutoCloseable {
             shard -> shard.equals(id) && monitor.areAllPeersLate());
     controller =
         new Controller(
-            id, coordination, planning, listing, probation, environment.clock(), scheduler);
+            id,
+            coordination,
+            settings.controller(),
+            listing,
+            probation,
+            environment.clock(),
+            scheduler);
     formats = new FormatHold(id, settings.maxFormat(), coordination);
     replicas = new ConfiguredReplicas(settings.replicas(), coordination, journals.bookies());
     clocks = new ClockMonitor(id, environment.clock());
@@ -129,7 +132,7 @@ public final class Shard implements AutoCloseable {
    * A cluster in one process restarts as a whole. The epochs that a starting shard finds under its
    * own id therefore ended with the previous process, and it need not wait for their read leases.
    */
-  private static IntToLongFunction endedEpochs(ShardServerSettings settings, ClusterView atStart) {
+  private static IntToLongFunction endedEpochs(MemberSettings settings, ClusterView atStart) {
     long[] epochs =
         atStart.ranges().stream()
             .mapToLong(range -> range.getOwner().equals(settings.shardId()) ? range.getEpoch() : 0)

@@ -89,7 +89,7 @@ public final class ShardServer implements AutoCloseable {
         new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
     var environment = new SystemEnvironment(clock);
     this.admission = environment.admission();
-    this.shard = new Shard(settings, coordination, journals, peers, environment, registry);
+    this.shard = new Shard(settings.shard(), coordination, journals, peers, environment, registry);
     ShardRanges ranges = shard.ranges();
     ShardMeters meters = shard.context().meters();
     ScheduledExecutorService scheduler = shard.scheduler();
@@ -102,7 +102,7 @@ public final class ShardServer implements AutoCloseable {
             System::nanoTime);
     this.usageSampler = new UsageSampler(ranges, meters, settings.maxExportedMetrics(), scheduler);
     var calls = new InFlightCalls(settings.limits().calls());
-    var threads = new CallThreads(settings.shardId(), !settings.isSingleProcess());
+    var threads = new CallThreads(settings.shardId(), !settings.shard().isSingleProcess());
     var routing =
         new ShardRouting(
             settings.cluster(), shard.context(), ranges, coordination, peers.channels(), scheduler);
@@ -117,7 +117,7 @@ public final class ShardServer implements AutoCloseable {
                 new StatusReports.Observer(
                     settings.cluster(),
                     settings.shardId(),
-                    settings.isSingleProcess(),
+                    settings.shard().isSingleProcess(),
                     this::localStatus,
                     shard.controller()::onProbation)),
             archive,
@@ -212,7 +212,7 @@ public final class ShardServer implements AutoCloseable {
 
   /** Blocks for a few seconds at most, so that a wrong clock is outvoted before the shard joins. */
   private void compareClocks() {
-    boolean complete = settings.isSingleProcess();
+    boolean complete = settings.shard().isSingleProcess();
     for (int i = 0; i < CLOCK_ATTEMPTS && !complete; i++) {
       complete = shard.compareClocks().join();
     }

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.server;
 import java.time.Duration;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
@@ -102,7 +103,9 @@ public record ShardServerSettings(
         NodeRoles.NONE);
   }
 
-  boolean isSingleProcess() {
-    return failureTimeout.isZero();
+  MemberSettings shard() {
+    var controller = new ControllerSettings(rejoinGrace, expectedMembers, movesAtOnce);
+    return new MemberSettings(
+        shardId, weight, zone, loops, ranges, controller, failureTimeout, maxFormat, replicas);
   }
 }

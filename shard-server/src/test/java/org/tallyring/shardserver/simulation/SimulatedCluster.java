@@ -10,18 +10,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.tallyring.access.ServerLimits;
-import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
-import org.tallyring.shardserver.server.ShardServerSettings;
+import org.tallyring.shardserver.server.MemberSettings;
 
 /** Shards in three zones, an aggregator, ZooKeeper and the bookies, with the default timeouts. */
 final class SimulatedCluster {
@@ -86,27 +85,17 @@ final class SimulatedCluster {
     SimulatedShard shard =
         new SimulatedShard(
             this,
-            new ShardServerSettings(
-                "simulation",
+            new MemberSettings(
                 id,
-                id,
-                /* listen= */ id,
-                /* port= */ 0,
                 /* weight= */ 1,
                 zone,
                 /* loops= */ 2,
                 settings,
-                initialShards,
-                /* rejoinGrace= */ ofSeconds(5),
-                /* movesAtOnce= */ 8,
-                ShardServerSettings.DEFAULT_COPY_BYTES_PER_SECOND,
+                new ControllerSettings(
+                    /* rejoinGrace= */ ofSeconds(5), initialShards, /* movesAtOnce= */ 8),
                 /* failureTimeout= */ ofMillis(600),
-                ServerSecurity.NONE,
-                ServerLimits.DEFAULT,
-                /* maxExportedMetrics= */ 0,
                 StorageFormat.LATEST,
-                ReplicaSetting.DEFAULT,
-                ShardServerSettings.NodeRoles.NONE));
+                ReplicaSetting.DEFAULT));
     shards.put(id, shard);
     aggregator.connectTo(id);
     return shard;

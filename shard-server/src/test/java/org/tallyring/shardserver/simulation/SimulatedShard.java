@@ -13,8 +13,8 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.grpc.AggregatorCalls;
+import org.tallyring.shardserver.server.MemberSettings;
 import org.tallyring.shardserver.server.Shard;
-import org.tallyring.shardserver.server.ShardServerSettings;
 
 /** One incarnation of a production {@link Shard}, from its start until its process exits. */
 final class SimulatedShard {
@@ -32,7 +32,7 @@ final class SimulatedShard {
   private final CompletableFuture<Void> exited = new CompletableFuture<>();
   private boolean stopping;
 
-  SimulatedShard(SimulatedCluster cluster, ShardServerSettings settings) {
+  SimulatedShard(SimulatedCluster cluster, MemberSettings settings) {
     id = settings.shardId();
     zone = settings.zone();
     process = new SimulatedProcess(cluster.timeline, id);
