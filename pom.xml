@@ -22,6 +22,7 @@
     <module>access</module>
     <module>query</module>
     <module>shard-server/engine</module>
+    <module>shard-server/core</module>
     <module>client</module>
     <module>connectors/mapping</module>
     <module>aggregator</module>
@@ -334,6 +335,11 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-transport</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-shard-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-shard-server</artifactId>
   <name>Tallyring: shard server</name>
-  <description>The server that owns ranges: admission, coordination, ownership, controller, gRPC.</description>
+  <description>The server that owns ranges: its gRPC services, scans, alerts and ZooKeeper.</description>
 
   <properties>
     <test.tries>${test.model.tries}</test.tries>
@@ -47,6 +47,10 @@
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-engine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-shard-core</artifactId>
     </dependency>
     <dependency>
       <groupId>com.github.ben-manes.caffeine</groupId>

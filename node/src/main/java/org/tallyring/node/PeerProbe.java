@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.loop.LoggingScheduler;
-import org.tallyring.shardserver.server.Health;
-import org.tallyring.shardserver.server.ShardHealth;
+import org.tallyring.shardserver.shard.Health;
+import org.tallyring.shardserver.shard.ShardHealth;
 
 /**
  * Reports the peers that a starting node waits for and cannot connect to. It probes only during a

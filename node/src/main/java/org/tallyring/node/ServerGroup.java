@@ -42,10 +42,10 @@ import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.server.Health;
-import org.tallyring.shardserver.server.ShardHealth;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
+import org.tallyring.shardserver.shard.Health;
+import org.tallyring.shardserver.shard.ShardHealth;
 import org.tallyring.topology.range.RangeTable;
 
 /**

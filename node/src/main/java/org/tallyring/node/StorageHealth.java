@@ -3,8 +3,8 @@ package org.tallyring.node;
 import org.tallyring.node.zookeeper.EnsembleZooKeeper;
 import org.tallyring.node.zookeeper.LocalZooKeeper;
 import org.tallyring.shardserver.journal.bookie.BookieStatus;
-import org.tallyring.shardserver.server.Health;
-import org.tallyring.shardserver.server.ShardHealth;
+import org.tallyring.shardserver.shard.Health;
+import org.tallyring.shardserver.shard.ShardHealth;
 
 /** Maps the state of bookies and ZooKeeper servers to what their health endpoints report. */
 final class StorageHealth {

@@ -11,7 +11,6 @@ import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.ReadCountedRequest;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.shardserver.admin.LocalUsage;
-import org.tallyring.shardserver.admin.RangeListing;
 import org.tallyring.shardserver.admin.StorageCalls;
 import org.tallyring.shardserver.admin.TimeRepairs;
 import org.tallyring.shardserver.admin.UsageReports;
@@ -25,6 +24,7 @@ import org.tallyring.shardserver.coordination.FormatSwitch;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.shard.RangeListing;
 import org.tallyring.shardserver.status.StatusReports;
 
 /** Has the rows of the methods that operate the cluster: placement, storage, reports and audits. */

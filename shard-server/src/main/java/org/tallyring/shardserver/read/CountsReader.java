@@ -42,6 +42,7 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.apply.QuotaReader.SpanCount;
 import org.tallyring.shardserver.engine.slot.CountQuality;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.ranking.QualityMessages;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;

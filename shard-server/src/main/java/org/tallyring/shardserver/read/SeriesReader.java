@@ -26,6 +26,7 @@ import org.tallyring.proto.window.Selections;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.ranking.QualityMessages;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.SeriesPeriod;

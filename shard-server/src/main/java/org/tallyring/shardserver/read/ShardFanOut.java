@@ -37,6 +37,7 @@ import org.tallyring.shardserver.ownership.term.RangeHandle;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.PeerChannels;
 import org.tallyring.shardserver.peer.RangeOwners;
+import org.tallyring.shardserver.ranking.RangeFanOut;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.transport.call.FanOut;

@@ -1,6 +1,6 @@
 /**
- * The read path: counts, series and source positions from the ranges of all shards, and the
- * rankings that aggregators collect. Start at {@link CountsReader}.
+ * The read path: counts, series and source positions from the ranges of all shards. Start at {@link
+ * CountsReader}.
  */
 @NullMarked
 package org.tallyring.shardserver.read;

@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
-import org.tallyring.shardserver.status.Problem;
+import org.tallyring.shardserver.shard.Problem;
 
 /** Reports the labels that have recently lost values to their cardinality limit. */
 final class LabelProblems {

@@ -24,6 +24,8 @@ import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.shard.Health;
+import org.tallyring.shardserver.shard.ShardHealth;
 import org.tallyring.transport.credential.CertificateFiles;
 
 /**

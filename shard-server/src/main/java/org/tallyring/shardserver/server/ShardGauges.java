@@ -20,6 +20,7 @@ import org.tallyring.shardserver.failure.LinkFaults;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.journal.record.JournalHolds;
 import org.tallyring.shardserver.memory.StateMemory;
+import org.tallyring.shardserver.shard.Shard;
 
 /** Registers the shard-level metrics. Ranges register their own. */
 final class ShardGauges {

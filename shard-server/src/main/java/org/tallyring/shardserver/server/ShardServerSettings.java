@@ -7,6 +7,7 @@ import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
+import org.tallyring.shardserver.shard.MemberSettings;
 
 /**
  * The settings of one shard.

@@ -32,6 +32,7 @@ import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.disk.Takeover;
 import org.tallyring.shardserver.journal.record.JournalHolds;
+import org.tallyring.shardserver.shard.Problem;
 import org.tallyring.topology.planning.Reason;
 import org.tallyring.transport.credential.CertificateFiles;
 

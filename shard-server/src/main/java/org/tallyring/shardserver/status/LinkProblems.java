@@ -8,6 +8,7 @@ import org.tallyring.proto.internal.v1.LinkFault;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.shardserver.failure.LinkFaults;
+import org.tallyring.shardserver.shard.Problem;
 
 /** Describes the shards that run, but cannot work with all others or keep failing. */
 final class LinkProblems {

@@ -12,6 +12,7 @@ import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.disk.DiskSpace;
+import org.tallyring.shardserver.shard.Problem;
 
 /**
  * The facts from which a status is derived.

@@ -45,6 +45,7 @@ import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
 import org.tallyring.shardserver.grpc.ShardCluster;
+import org.tallyring.shardserver.shard.RangeListing;
 
 final class AdminTest {
 

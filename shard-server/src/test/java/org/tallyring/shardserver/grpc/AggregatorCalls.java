@@ -11,7 +11,7 @@ import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.ownership.ShardRanges;
-import org.tallyring.shardserver.read.RangeRankings;
+import org.tallyring.shardserver.ranking.RangeRankings;
 
 /** Gives the simulation the responses that a shard sends to an aggregator. */
 public final class AggregatorCalls {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.environment.SystemEnvironment;
+import org.tallyring.shardserver.server.SystemEnvironment;
 
 final class LoggingSchedulerTest {
   private final Logger logger = (Logger) LoggerFactory.getLogger(LoggingScheduler.class);

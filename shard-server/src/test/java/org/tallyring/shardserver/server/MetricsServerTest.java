@@ -27,6 +27,7 @@ import org.tallyring.access.Authenticator;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.shardserver.shard.ShardHealth;
 import org.tallyring.transport.credential.Credentials;
 import org.tallyring.transport.credential.ShownToken;
 

@@ -20,7 +20,7 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
-import org.tallyring.shardserver.server.Shard;
+import org.tallyring.shardserver.shard.Shard;
 
 /** A producer session in one range. It retries its batch at any holder until it is acknowledged. */
 final class Producer {

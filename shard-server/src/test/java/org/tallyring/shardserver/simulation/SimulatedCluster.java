@@ -20,7 +20,7 @@ import org.tallyring.shardserver.coordination.inmemory.InMemoryCluster;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
-import org.tallyring.shardserver.server.MemberSettings;
+import org.tallyring.shardserver.shard.MemberSettings;
 
 /** Shards in three zones, an aggregator, ZooKeeper and the bookies, with the default timeouts. */
 final class SimulatedCluster {

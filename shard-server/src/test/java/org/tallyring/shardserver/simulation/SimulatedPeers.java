@@ -13,7 +13,7 @@ import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.failure.Peers;
 import org.tallyring.shardserver.ownership.term.HandOffRequests;
 import org.tallyring.shardserver.ownership.term.HandOffResult;
-import org.tallyring.shardserver.server.Shard;
+import org.tallyring.shardserver.shard.Shard;
 
 /** A process's calls to shards. */
 final class SimulatedPeers implements Peers, HandOffRequests {

@@ -13,8 +13,8 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.grpc.AggregatorCalls;
-import org.tallyring.shardserver.server.MemberSettings;
-import org.tallyring.shardserver.server.Shard;
+import org.tallyring.shardserver.shard.MemberSettings;
+import org.tallyring.shardserver.shard.Shard;
 
 /** One incarnation of a production {@link Shard}, from its start until its process exits. */
 final class SimulatedShard {

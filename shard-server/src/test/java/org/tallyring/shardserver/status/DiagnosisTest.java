@@ -29,6 +29,7 @@ import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.disk.DiskSpace;
+import org.tallyring.shardserver.shard.Problem;
 
 /** Starts from four healthy nodes, of which the first three vote. */
 final class DiagnosisTest {

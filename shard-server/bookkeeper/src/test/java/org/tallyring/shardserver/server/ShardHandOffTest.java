@@ -40,6 +40,7 @@ import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.ownership.term.RangeSettings;
+import org.tallyring.shardserver.shard.ShardHealth;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;

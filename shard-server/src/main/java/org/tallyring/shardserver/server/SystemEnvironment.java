@@ -1,0 +1,68 @@
+package org.tallyring.shardserver.server;
+
+import java.security.SecureRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.random.RandomGenerator;
+import org.tallyring.overload.AdmissionControl;
+import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.environment.Environment;
+import org.tallyring.shardserver.loop.LoggingScheduler;
+import org.tallyring.shardserver.loop.Loop;
+import org.tallyring.shardserver.memory.StateMemory;
+
+/**
+ * The environment of a real process: platform threads and the JVM's monotonic clock.
+ *
+ * @param admission watches the queues of the loops
+ */
+public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionControl admission)
+    implements Environment {
+
+  private static final ScheduledThreadPoolExecutor TIMER =
+      LoggingScheduler.daemon("shard-timeouts");
+
+  static {
+    // Most timeouts are cancelled, and would retain their results until they are due.
+    TIMER.setRemoveOnCancelPolicy(true);
+  }
+
+  /** Uses the heap budget and the admission control of this process. */
+  public SystemEnvironment(ShardClock clock) {
+    this(clock, StateMemory.ofProcess(), AdmissionControl.ofProcess());
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new SecureRandom();
+  }
+
+  @Override
+  public ScheduledExecutorService timer() {
+    return TIMER;
+  }
+
+  @Override
+  public ScheduledExecutorService newScheduler(String name) {
+    return new LoggingScheduler(1, task -> new Thread(task, name));
+  }
+
+  @Override
+  public ExecutorService newLoop(String name) {
+    Loop loop = new Loop(name);
+    admission.watch(loop);
+    return loop;
+  }
+
+  @Override
+  public ExecutorService newPool(String name, int threads) {
+    return Executors.newFixedThreadPool(threads, task -> new Thread(task, name));
+  }
+}
