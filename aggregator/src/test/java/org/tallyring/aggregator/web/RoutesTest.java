@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.server.AggregatorConfig;
 import org.tallyring.aggregator.server.AggregatorServer;
+import org.tallyring.aggregator.web.admin.DefinitionDocument;
 import org.tallyring.aggregator.web.http.Json;
 
 /** Checks that the server, the OpenAPI document and the manual have the same routes. */

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.web;
+package org.tallyring.aggregator.web.admin;
 
 import io.grpc.MethodDescriptor;
 import java.util.List;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.web;
+package org.tallyring.aggregator.web.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

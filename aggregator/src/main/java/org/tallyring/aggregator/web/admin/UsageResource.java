@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.web;
+package org.tallyring.aggregator.web.admin;
 
 import java.util.List;
 import org.tallyring.access.UsageAccess;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.web;
+package org.tallyring.aggregator.web.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -24,7 +24,7 @@ import org.tallyring.proto.v1.TimeZone;
  * Converts namespace and metric definitions to and from JSON. A response is a valid request body
  * for creating another one.
  */
-final class DefinitionDocument {
+public final class DefinitionDocument {
 
   /** The field names of the namespace limits. */
   static final List<String> LIMITS =
@@ -33,19 +33,19 @@ final class DefinitionDocument {
   private static final String USED = "used";
 
   /** The fields of a namespace that an update can change. */
-  static final List<String> UPDATE = DefinitionField.names(NamespaceFields.ALL);
+  public static final List<String> UPDATE = DefinitionField.names(NamespaceFields.ALL);
 
   /** The fields of a namespace. {@code used} is ignored in requests. */
-  static final List<String> NAMESPACE =
+  public static final List<String> NAMESPACE =
       Stream.of(List.of("name", "metrics", "time_zone"), UPDATE, List.of(USED), LIMITS)
           .flatMap(List::stream)
           .toList();
 
   /** The fields of a strategy. */
-  static final List<String> STRATEGY = DefinitionField.names(MetricFields.STRATEGY);
+  public static final List<String> STRATEGY = DefinitionField.names(MetricFields.STRATEGY);
 
   /** The fields of a metric. */
-  static final List<String> METRIC =
+  public static final List<String> METRIC =
       Stream.concat(Stream.of("name"), DefinitionField.names(MetricFields.ALL).stream()).toList();
 
   private DefinitionDocument() {}

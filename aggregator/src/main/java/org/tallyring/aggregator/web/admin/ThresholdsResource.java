@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.web;
+package org.tallyring.aggregator.web.admin;
 
 import static org.tallyring.access.Blocking.await;
 
