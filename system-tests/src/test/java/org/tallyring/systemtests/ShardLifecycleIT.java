@@ -2,14 +2,18 @@ package org.tallyring.systemtests;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.tallyring.testkit.Waits.TIMEOUT;
 
+import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions.IsEmptyOptions;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -35,7 +40,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.client.MetricOptions;
 import org.tallyring.client.RecordedCount;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.ListSnapshotsRequest;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.Topology;
@@ -349,6 +357,47 @@ final class ShardLifecycleIT {
 
   @Test
   @Order(9)
+  void adminCallsToAStalledZooKeeperEndAtTheirDeadlinesAndDelayNoWrite() {
+    TallyProcess zooKeeper = cluster.role(cluster.zookeepers().get(0));
+    var admin = AdminServiceGrpc.newFutureStub(cluster.api().admin().getChannel());
+    long threads = platformThreads();
+    try (WriteProbes probes =
+        new WriteProbes(cluster.shardAddresses(), "default", cluster.api().topology(), "shard-2")) {
+      probes.awaitWrites();
+      zooKeeper.pause();
+      try {
+        List<ListenableFuture<?>> calls = new ArrayList<>();
+        for (int i = 0; i < 1_000; i++) {
+          var stub = admin.withDeadlineAfter(Duration.ofSeconds(4));
+          calls.add(stub.listSnapshots(ListSnapshotsRequest.getDefaultInstance()));
+          calls.add(
+              stub.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName("n" + i).build()));
+        }
+        probes.awaitWrites();
+        assertThat(platformThreads()).isLessThan(threads + 100);
+
+        // A shard that notices the outage before a call's deadline rejects the call.
+        assertThat(calls)
+            .extracting(call -> Status.fromThrowable(catchThrowable(call::get)).getCode())
+            .isSubsetOf(Status.Code.DEADLINE_EXCEEDED, Status.Code.UNAVAILABLE);
+        probes.awaitWrites();
+      } finally {
+        zooKeeper.resume();
+      }
+      probes.assertCountedOnce();
+    }
+    awaitReplicas("2", "serving");
+  }
+
+  /** The threads of the operating system in the shards and the aggregator. */
+  private static long platformThreads() {
+    return Stream.concat(cluster.shards().stream(), Stream.of("aggregator"))
+        .mapToLong(role -> new File("/proc/" + cluster.role(role).pid() + "/task").list().length)
+        .sum();
+  }
+
+  @Test
+  @Order(10)
   void shardsAndBookiesStoreNothingOutsideTheChroot() throws Exception {
     try (CuratorFramework zooKeeper =
         CuratorFrameworkFactory.newClient(cluster.zookeeperAddresses(), new RetryOneTime(100))) {
@@ -361,7 +410,7 @@ final class ShardLifecycleIT {
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   void aStaleZooKeeperStopsShardsAndBookiesAndItsNewestCopyHasEveryIncrement() throws IOException {
     String zooKeeper = cluster.zookeepers().get(0);
     Path roles = processes.directory().resolve("data-of-roles");
