@@ -27,8 +27,10 @@ final class BlockingArchitectureTest {
               .importUrls(
                   MainClasses.in("access", "aggregator", "overload", "shardserver", "transport"))
               .stream()
-              // The journal on BookKeeper has threads of its own.
-              .filter(type -> !type.getPackageName().contains(".shardserver.journal"))
+              // The stores on BookKeeper and ZooKeeper have threads of their own.
+              .filter(type -> !type.getPackageName().matches(".*\\.(journal|curator)\\b.*"))
+              // A JWT with an unknown key waits up to 200 ms for the issuer's keys.
+              .filter(type -> !type.getSimpleName().equals("IssuerKeys"))
               .flatMap(type -> type.getCodeUnits().stream())
               .toList();
 
@@ -57,10 +59,10 @@ final class BlockingArchitectureTest {
       Pattern.compile(
           "\\.Blocking\\.(await\\w*|isDoneWithin|sleep)\\(|Future\\.(join|get)\\(|Thread\\.sleep\\(");
 
-  /** A method that calls one of these passes its lambdas to a virtual thread. */
+  /** A method that calls one of these passes its lambdas to another thread. */
   private static final Pattern STARTS_TASK =
       Pattern.compile(
-          "\\.(Blocking\\.start|runBlocking|addBlocking|blocking)\\(|Blocking\\.THREADS");
+          "\\.(Blocking\\.start|runBlocking|addBlocking|blocking|execute|schedule\\w*|\\w+Async)\\(|Blocking\\.THREADS");
 
   private static final Pattern CHAINS =
       Pattern.compile(
@@ -93,6 +95,10 @@ final class BlockingArchitectureTest {
     return method.getAccessesFromSelf().stream().filter(access -> matches(target, access));
   }
 
+  private static boolean isIn(Pattern classes, JavaCodeUnit method) {
+    return classes.matcher(method.getOwner().getName() + ".").find();
+  }
+
   private static boolean matches(Pattern target, JavaAccess<?> access) {
     return target.matcher(access.getTarget().getFullName()).find();
   }
@@ -102,7 +108,7 @@ final class BlockingArchitectureTest {
     assertThat(
             METHODS.stream()
                 .filter(method ->
-                    HOT.matcher(method.getFullName()).find()
+                    isIn(HOT, method)
                         || method.getRawReturnType().isAssignableTo(CompletableFuture.class))
                 .filter(method -> !method.getOwner().isEquivalentTo(Blocking.class))
                 .flatMap(method -> waitsOf(method, BLOCKING))
@@ -114,10 +120,10 @@ final class BlockingArchitectureTest {
   void coldCodeAndMethodsThatBlockChainNoFutures() {
     assertThat(
             METHODS.stream()
-                .filter(method ->
-                    COLD.matcher(method.getFullName()).find()
-                        || BLOCKING.contains(method.getFullName()))
+                .filter(method -> isIn(COLD, method) || BLOCKING.contains(method.getFullName()))
                 .filter(method -> !method.getOwner().isEquivalentTo(Blocking.class))
+                // Those that assemble a server hold both kinds of handler.
+                .filter(method -> !method.isConstructor())
                 .flatMap(method -> accesses(method, CHAINS))
                 .map(JavaAccess::getDescription))
         .isEmpty();

@@ -209,7 +209,7 @@ public final class ClusterScans {
           };
       if (rejected || abandoned.isDone() || rejection.isDone()) {
         rejection.complete(failure);
-        throw new CompletionException(rejection.join());
+        throw new CompletionException(rejection.resultNow());
       }
       // Otherwise its ranges are moving to other shards, where the next rounds look for them.
       if (cluster.topology().isLive(shard.getKey())) {

@@ -155,11 +155,7 @@ public final class ShardFanOut {
     ScanMerge merge = new ScanMerge(request);
     var read =
         new Read<ScanRequest, ScanResponse>(
-            ids ->
-                local
-                    .apply(request)
-                    .orTimeout(SCAN_SECONDS, TimeUnit.SECONDS)
-                    .thenApply(response -> part(response, scanned(response))),
+            ids -> scannedParts(local.apply(request)),
             ScanServiceGrpc.getScanMethod(),
             ids -> request.toBuilder().clearRanges().addAllRanges(ids).build(),
             (response, served) -> scanned(response));
@@ -169,6 +165,12 @@ public final class ShardFanOut {
       throw incomplete(result.getRangesCount(), wanted.size());
     }
     return result;
+  }
+
+  private static CompletableFuture<List<Part<ScanResponse>>> scannedParts(
+      CompletableFuture<ScanResponse> scan) {
+    return scan.orTimeout(SCAN_SECONDS, TimeUnit.SECONDS)
+        .thenApply(response -> part(response, scanned(response)));
   }
 
   private static List<Integer> scanned(ScanResponse response) {
