@@ -1,53 +1,39 @@
 package org.tallyring.benchmarks.figures;
 
 import com.google.common.base.Stopwatch;
-import com.google.common.collect.ImmutableList;
-import com.google.common.collect.Iterables;
 import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.tallyring.benchmarks.process.Endpoint;
+import org.tallyring.benchmarks.figures.Report.Server;
 import org.tallyring.benchmarks.process.GeneratedCluster;
 import org.tallyring.benchmarks.process.Runs;
 import org.tallyring.benchmarks.process.ServerOptions;
 import org.tallyring.benchmarks.process.ServerProcesses;
 import org.tallyring.benchmarks.redis.RedisServer;
+import org.tallyring.client.TallyringClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import redis.clients.jedis.Jedis;
 
 /**
- * Measures a standalone and then three nodes with TLS and tokens, each in turn with its Redis
- * counterpart. The two layouts never run together, because the background work of one would slow
- * the other.
+ * Measures a standalone in turns with Redis, and then three nodes. The two layouts never run
+ * together, because the background work of one would slow the other.
  */
 @Command(
     name = "benchmarks/run figures",
     sortOptions = false,
     showDefaultValues = true,
     description =
-        "Measures the performance figures of the README. Needs wrk, and Redis 7.2 or later.")
+        "Measures the performance figures of the README. Needs Redis, a C compiler and libnghttp2.")
 public final class FiguresRun implements Callable<Integer> {
 
-  private enum Output {
-    TABLE,
-    JSON
-  }
-
-  private static final ImmutableList<Load> LOADS =
-      ImmutableList.<Load>builder()
-          .add(WriteLoad.values())
-          .add(ReadLoad.values())
-          .add(RestTopLoad.values())
-          .build();
+  private static final int NODES = 3;
   private static final double IDLE_CORES = 0.2;
   private static final int MAX_IDLE_WAIT_SECONDS = 10;
 
@@ -55,25 +41,16 @@ public final class FiguresRun implements Callable<Integer> {
   private Path root = Path.of("");
 
   @Option(names = "--runs", paramLabel = "N", description = "The number of runs of each system.")
-  private int runs = 3;
+  private int runs = 5;
 
   @Option(names = "--seconds", paramLabel = "N", description = "The length of a sample.")
-  private int seconds = 4;
+  private int seconds = 3;
 
   @Option(
       names = "--warm-up",
       paramLabel = "N",
-      description = "Seconds of warm-up per workload and server JVM.")
-  private int warmUp = 14;
-
-  @Option(names = "--output", paramLabel = "FORMAT", description = "table (Markdown) or json.")
-  private Output output = Output.TABLE;
-
-  @Option(
-      names = "--chart",
-      paramLabel = "FILE",
-      description = "The SVG file to write, relative to the checkout.")
-  private Path chart = Path.of("docs/images/figures.svg");
+      description = "Seconds of warm-up per call and server JVM.")
+  private int warmUp = 20;
 
   @Option(names = "--redis-server", paramLabel = "PROGRAM", description = "The Redis to start.")
   private String redisServer = "redis-server";
@@ -81,8 +58,7 @@ public final class FiguresRun implements Callable<Integer> {
   @Mixin private ServerOptions options = new ServerOptions();
 
   private final Stopwatch elapsed = Stopwatch.createStarted();
-  private final Samples standalone = new Samples();
-  private final Samples nodes = new Samples();
+  private final Report report = new Report();
 
   private FiguresRun() {}
 
@@ -93,83 +69,81 @@ public final class FiguresRun implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (runs < 1 || seconds < 1 || warmUp < 0) {
-      System.err.println("--runs and --seconds must be at least 1, and --warm-up at least 0");
+    if (runs < 1 || seconds < 1 || warmUp < 1) {
+      System.err.println("--runs, --seconds and --warm-up must be at least 1");
       return 2;
     }
     try {
-      String setup = checkSetup();
-      measureLayouts();
-      Report report = new Report(setup, figures());
-      System.out.println(output == Output.JSON ? report.json() : report.markdown());
-      Files.writeString(root.resolve(chart), RatioChart.svg(report.figures()));
+      String redis =
+          ServerProcesses.run(List.of(redisServer, "--version"))
+              .replaceAll("(?s).* v=(\\S+).*", "$1");
+      Path directory = Runs.cleanUpAtExit(options.directory(), /* keep= */ false);
+      Generators generators = new Generators(root, directory);
+      measureStandalone(generators, directory);
+      measureNodes(generators, directory);
+      System.out.printf(
+          "%s%nMedians of %s runs of %s s, on %s cores with Java %s and Redis %s.%n",
+          report.markdown(),
+          runs,
+          seconds,
+          Runtime.getRuntime().availableProcessors(),
+          System.getProperty("java.version"),
+          redis);
     } catch (IOException e) {
       System.err.println("the benchmark failed: " + e);
       return 1;
     }
-    if (!standalone.areValid() || !nodes.areValid()) {
-      System.err.println(
-          "some samples above had failed calls, no throughput, or less than their fixed rate");
+    if (report.hasFailures()) {
+      System.err.println("some samples above had failed calls");
       return 1;
     }
     return 0;
   }
 
-  /** Fails before the first measurement if a program is missing, and describes the setup. */
-  private String checkSetup() throws IOException, InterruptedException {
-    new ProcessBuilder("wrk", "--version").start().waitFor();
-    String redis =
-        ServerProcesses.run(List.of(redisServer, "--version"))
-            .replaceAll("(?s).* v=(\\S+).*", "$1");
-    if (redis.matches("([1-6]|7\\.[01])\\..*")) {
-      throw new IOException("--redis-server: version " + redis + " (expected: 7.2 or later)");
-    }
-    return "Medians of %s alternating runs of %s s, on %s cores with Java %s and Redis %s."
-        .formatted(
-            runs,
-            seconds,
-            Runtime.getRuntime().availableProcessors(),
-            System.getProperty("java.version"),
-            redis);
-  }
-
-  private void measureLayouts() throws IOException, InterruptedException {
-    Path directory = Runs.cleanUpAtExit(options.directory(), /* keep= */ false);
-    try (GeneratedCluster single = options.nodes(directory, 1)) {
-      single.startStandalone();
-      measure("standalone", 1, single.endpoint(), standalone, directory);
-    }
-    try (GeneratedCluster cluster = options.nodes(directory, 3)) {
-      cluster.start("--secure");
-      cluster.awaitBalanced();
-      measure("nodes", 3, cluster.endpoint(), nodes, directory);
-    }
-  }
-
-  private void measure(String layout, int servers, Endpoint server, Samples samples, Path data)
+  private void measureStandalone(Generators generators, Path directory)
       throws IOException, InterruptedException {
-    progress(layout + ": loading the keys");
-    WriteLoad.fill(server);
-    Duration length = Duration.ofSeconds(seconds);
-    try (RedisServer redis =
-        RedisServer.start(redisServer, RedisServer.Fsync.ALWAYS, Load.KEYS, servers - 1, data)) {
-      // Each JVM compiles the same code on the same cores, so three need three times as long.
-      for (int pass = 1; pass <= servers && warmUp > 0; pass++) {
-        for (Load load : LOADS) {
-          show(
-              layout + ", warm-up " + pass + "/" + servers,
-              load,
-              load.onTallyring(server, Duration.ofSeconds(warmUp)));
+    try (GeneratedCluster single = options.nodes(directory, 1);
+        RedisServer redis = RedisServer.start(redisServer, RedisServer.Fsync.ALWAYS, directory)) {
+      single.startStandalone();
+      try (TallyringClient client = single.endpoint().client().namespace(Shop.NAMESPACE).build();
+          Jedis connection = redis.connect()) {
+        Shop.fill(client);
+        Shop.fill(connection);
+        for (Call call : Call.values()) {
+          show("warm-up", call, generators.onTallyring(call, single.endpoint(), client, warmUp));
+          show("warm-up of Redis", call, generators.onRedis(call, redis, seconds));
+          for (int run = 0; run < runs; run++) {
+            add(
+                Server.STANDALONE,
+                call,
+                generators.onTallyring(call, single.endpoint(), client, seconds));
+            awaitIdle();
+            add(Server.REDIS, call, generators.onRedis(call, redis, seconds));
+          }
         }
       }
-      for (int run = 1; run <= runs; run++) {
-        String step = ", run " + run + "/" + runs;
-        for (Load load : LOADS) {
-          samples.tallyring.put(load, show(layout + step, load, load.onTallyring(server, length)));
-        }
-        awaitIdle();
-        for (Load load : Iterables.filter(LOADS, each -> each != WriteLoad.READS)) {
-          samples.redis.put(load, show("Redis" + step, load, load.onRedis(redis, length)));
+    }
+  }
+
+  private void measureNodes(Generators generators, Path directory)
+      throws IOException, InterruptedException {
+    try (GeneratedCluster cluster = options.nodes(directory, NODES)) {
+      cluster.start();
+      cluster.awaitBalanced();
+      try (TallyringClient client = cluster.endpoint().client().namespace(Shop.NAMESPACE).build()) {
+        Shop.fill(client);
+        for (Call call : Call.values()) {
+          // Each JVM compiles the same code on the same cores.
+          show(
+              "warm-up",
+              call,
+              generators.onTallyring(call, cluster.endpoint(), client, NODES * warmUp));
+          for (int run = 0; run < runs; run++) {
+            add(
+                Server.NODES,
+                call,
+                generators.onTallyring(call, cluster.endpoint(), client, seconds));
+          }
         }
       }
     }
@@ -190,41 +164,21 @@ public final class FiguresRun implements Callable<Integer> {
     }
   }
 
-  private List<Figure> figures() {
-    return List.of(
-        throughput("Writes of 50 waiting callers", WriteLoad.CALLERS),
-        throughput("Writes of 1 waiting caller", WriteLoad.ONE_CALLER),
-        throughput("gRPC, 1 increment per call", WriteLoad.GRPC_CALLS),
-        throughput("REST, 1 event per request", WriteLoad.REST_EVENTS),
-        throughput("REST, 1,000 events per request", WriteLoad.REST_BATCHES),
-        throughput("Merged batches of the Java client", WriteLoad.BATCHES),
-        throughput("Counts of 50 waiting callers", ReadLoad.COUNT),
-        throughput("Ranks of 50 waiting callers", ReadLoad.RANK),
-        throughput("Top 100 of 50 waiting callers", ReadLoad.TOP),
-        throughput("gRPC, top 100 per call", ReadLoad.GRPC_TOP),
-        throughput("REST, top 10 per request", RestTopLoad.REST_TOP),
-        latency("Write latency of 1 waiting caller, p50", WriteLoad.ONE_CALLER, Sample::writeP50),
-        latency("Write latency of 50 waiting callers, p99", WriteLoad.CALLERS, Sample::writeP99),
-        latency("Top-100 latency during writes, p99", WriteLoad.READS, Sample::readP99));
+  private void add(Server server, Call call, Sample sample) {
+    show(server.name(), call, sample);
+    report.add(server, call, sample);
   }
 
-  private Figure throughput(String title, Load load) {
-    return new Figure(
-        title,
-        Figure.PER_SECOND,
-        standalone.select(load, Sample::perSecond),
-        nodes.select(load, Sample::perSecond));
-  }
-
-  private Figure latency(String title, Load load, Function<Sample, @Nullable Double> millis) {
-    return new Figure(title, "ms", standalone.select(load, millis), nodes.select(load, millis));
-  }
-
-  private Sample show(String step, Load load, Sample sample) {
-    String failures = sample.failures() == 0 ? "" : ", " + sample.failures() + " failures";
+  private void show(String step, Call call, Sample sample) {
     progress(
-        "%-24s %-13s %9s/s%s".formatted(step, load, Figure.round(sample.perSecond(), 3), failures));
-    return sample;
+        String.format(
+            Locale.ROOT,
+            "%-17s %-9s %,9.0f/s, p99 %.1f ms, %d failures",
+            step,
+            call,
+            sample.perSecond(),
+            sample.p99Millis(),
+            sample.failures()));
   }
 
   private void progress(String line) {

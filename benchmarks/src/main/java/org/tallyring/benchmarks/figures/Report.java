@@ -1,61 +1,71 @@
 package org.tallyring.benchmarks.figures;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Lists;
+import com.google.common.math.Quantiles;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Collections;
 import java.util.List;
-import org.tallyring.benchmarks.figures.Figure.Comparison;
+import java.util.Locale;
 
-/** Formats the figures as Markdown or JSON. The setup is a sentence on how they were measured. */
-record Report(String setup, List<Figure> figures) {
+/** Collects the samples, and formats their medians as a Markdown table. */
+final class Report {
+
+  /** A system under test. */
+  enum Server {
+    STANDALONE("Standalone"),
+    REDIS("Redis"),
+    NODES("Three nodes");
+
+    private final String title;
+
+    Server(String title) {
+      this.title = title;
+    }
+  }
+
+  private record Cell(Server server, Call call) {}
+
+  private final ListMultimap<Cell, Sample> samples = ArrayListMultimap.create();
+
+  void add(Server server, Call call, Sample sample) {
+    samples.put(new Cell(server, call), sample);
+  }
+
+  boolean hasFailures() {
+    return samples.values().stream().anyMatch(sample -> sample.failures() > 0);
+  }
 
   String markdown() {
-    StringBuilder table =
-        new StringBuilder(
-            """
-            | Workload | Three nodes | Redis, two replicas | Ratio | Standalone | Redis | Ratio |
-            |---|--:|--:|--:|--:|--:|--:|
-            """);
+    StringBuilder table = new StringBuilder("| Call |");
+    for (Server server : Server.values()) {
+      table.append(" ").append(server.title).append(", calls/s | p99 |");
+    }
+    table.append("\n|---|").append("--:|--:|".repeat(Server.values().length));
     double spread = 1;
-    for (Figure figure : figures) {
-      table.append("| ").append(figure.title());
-      for (Comparison runs : List.of(figure.nodes(), figure.standalone())) {
-        table.append(" | ").append(figure.format(runs.tallyring()));
-        table.append(" | ").append(figure.format(runs.redis())).append(" | ");
-        if (figure.isThroughput()) {
-          table.append(Figure.round(runs.ratio(), 2));
-          spread = Math.max(spread, Math.max(spread(runs.tallyring()), spread(runs.redis())));
-        }
+    for (Call call : Call.values()) {
+      table.append("\n| ").append(call.title).append(" |");
+      for (Server server : Server.values()) {
+        List<Sample> runs = samples.get(new Cell(server, call));
+        List<Double> rates = Lists.transform(runs, Sample::perSecond);
+        table.append(
+            " %s | %s ms |"
+                .formatted(median(rates), median(Lists.transform(runs, Sample::p99Millis))));
+        spread = Math.max(spread, Collections.max(rates) / Collections.min(rates));
       }
-      table.append(" |\n");
     }
-    return "%s\n%s The runs of one throughput figure differ by a factor of up to %s."
-        .formatted(table, setup, Figure.round(spread, 2));
+    return table + "\n\nThe runs of one rate differ by a factor of up to " + round(spread) + ".";
   }
 
-  private static double spread(List<Double> runs) {
-    return Collections.max(runs) / Collections.min(runs);
+  private static String median(List<Double> runs) {
+    return round(Quantiles.median().compute(runs));
   }
 
-  String json() {
-    ObjectNode report = JsonNodeFactory.instance.objectNode().put("setup", setup);
-    ArrayNode rows = report.putArray("figures");
-    for (Figure figure : figures) {
-      ObjectNode row = rows.addObject().put("title", figure.title()).put("unit", figure.unit());
-      put(row, "standalone", figure.standalone().tallyring());
-      put(row, "redis", figure.standalone().redis());
-      put(row, "nodes", figure.nodes().tallyring());
-      put(row, "replicated_redis", figure.nodes().redis());
-    }
-    return report.toString();
-  }
-
-  private static void put(ObjectNode row, String system, List<Double> runs) {
-    if (runs.isEmpty()) {
-      row.putNull(system);
-    } else {
-      runs.forEach(row.putObject(system).put("median", Figure.median(runs)).putArray("runs")::add);
-    }
+  /** Formats a value with two significant digits. */
+  private static String round(double value) {
+    BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(2));
+    return String.format(Locale.ROOT, "%,." + Math.max(0, rounded.scale()) + "f", rounded);
   }
 }

@@ -1,30 +1,29 @@
 package org.tallyring.benchmarks.figures;
 
-import org.jspecify.annotations.Nullable;
-import org.tallyring.benchmarks.process.FixedRate;
-import org.tallyring.load.LoadReport;
+import com.google.common.base.Splitter;
+import java.util.List;
 
-/** One measurement of a workload. Latencies are in milliseconds, and null if not measured. */
-record Sample(
-    double perSecond,
-    @Nullable Double writeP50,
-    @Nullable Double writeP99,
-    @Nullable Double readP99,
-    long failures) {
+/** One measurement of a call. */
+record Sample(double perSecond, double p99Millis, long failures) {
 
-  static Sample of(LoadReport report) {
+  /** Reads the output of {@code grpc-calls}. */
+  static Sample ofGrpcCalls(String output) {
+    List<String> fields = Splitter.on(' ').splitToList(output.strip());
     return new Sample(
-        report.incrementsPerSecond(),
-        report.ackP50Millis(),
-        report.ackP99Millis(),
-        report.readP99Millis(),
-        report.errors().values().stream().mapToLong(Long::longValue).sum());
+        Double.parseDouble(fields.get(0)),
+        Double.parseDouble(fields.get(1)),
+        Long.parseLong(fields.get(2)));
   }
 
-  /** Counts a miss of the planned rate as a failure. */
-  Sample requiring(double planned) {
-    return FixedRate.isReached(perSecond, planned)
-        ? this
-        : new Sample(perSecond, writeP50, writeP99, readP99, failures + 1);
+  /** Reads the CSV of {@code redis-benchmark}, which exits at the first failure. */
+  static Sample ofRedisBenchmark(String csv) {
+    List<String> lines = csv.strip().lines().toList();
+    Splitter cells = Splitter.on("\",\"");
+    List<String> names = cells.splitToList(lines.get(lines.size() - 2));
+    List<String> values = cells.splitToList(lines.getLast());
+    return new Sample(
+        Double.parseDouble(values.get(names.indexOf("rps"))),
+        Double.parseDouble(values.get(names.indexOf("p99_latency_ms"))),
+        0);
   }
 }

@@ -1,4 +1,4 @@
-/** Measures the performance figures of the README, and formats them as a table and a chart. */
+/** Measures the performance figures of the README. */
 @NullMarked
 package org.tallyring.benchmarks.figures;
 

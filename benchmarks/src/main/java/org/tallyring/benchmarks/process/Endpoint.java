@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.load.LoadCredentials;
 import org.tallyring.transport.credential.CertificateFiles;
 import org.tallyring.transport.credential.Credentials;
 import org.tallyring.transport.credential.ShownToken;
@@ -25,11 +24,6 @@ public record Endpoint(String address, Optional<Path> security) {
             Credentials.of(
                 CertificateFiles.open(null, null, authority(files)), ShownToken.in(token(files))))
         .orElse(Credentials.NONE);
-  }
-
-  /** For the loads of {@code tally bench}. */
-  public LoadCredentials loadCredentials() {
-    return new LoadCredentials(credentials(), this::secure);
   }
 
   public TallyringClient.Builder client() {

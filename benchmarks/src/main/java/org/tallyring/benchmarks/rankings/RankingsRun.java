@@ -117,7 +117,7 @@ public final class RankingsRun implements Callable<Integer> {
       for (String row : rows) {
         if (isRedis(row)) {
           try (RedisServer redis =
-              RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, 0, 0, directory)) {
+              RedisServer.start(redisServer, RedisServer.Fsync.EVERYSEC, directory)) {
             RedisRows.measure(row, redis, events, table);
           }
         } else {

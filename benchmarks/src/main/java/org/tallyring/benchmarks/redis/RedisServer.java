@@ -1,7 +1,5 @@
 package org.tallyring.benchmarks.redis;
 
-import static com.google.common.collect.ImmutableMultiset.toImmutableMultiset;
-
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
@@ -9,15 +7,11 @@ import com.google.common.collect.Multiset;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.benchmarks.process.ServerProcesses;
-import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.FreePorts;
 import org.tallyring.load.process.ServerProcess;
 import redis.clients.jedis.Connection;
@@ -43,7 +37,6 @@ public final class RedisServer implements AutoCloseable {
   private final String program;
   private final ServerProcess process;
   private final int port;
-  private final List<RedisServer> replicas = new ArrayList<>();
 
   private RedisServer(String program, ServerProcess process, int port) {
     this.program = program;
@@ -52,14 +45,12 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server and its replicas, preloads every member into every set, then sets the fsync
-   * policy.
+   * Starts a server.
    *
    * @param program the path or name of {@code redis-server}
    * @param parent the parent of its data directory; null for the system's temporary directory
    */
-  public static RedisServer start(
-      String program, Fsync fsync, int members, int replicas, @Nullable Path parent)
+  public static RedisServer start(String program, Fsync fsync, @Nullable Path parent)
       throws IOException, InterruptedException {
     int port = FreePorts.find(0);
     Path directory = ServerProcess.directory(parent);
@@ -77,39 +68,13 @@ public final class RedisServer implements AutoCloseable {
             "--appendonly",
             "yes",
             "--appendfsync",
-            "no",
-            "--repl-diskless-sync-delay",
-            "0",
+            fsync.name().toLowerCase(Locale.ROOT),
             "--auto-aof-rewrite-percentage",
             "0");
-    RedisServer server =
-        new RedisServer(
-            program,
-            ServerProcess.start(command, directory, "Ready to accept connections", START_TIMEOUT),
-            port);
-    try (Jedis connection = server.connect()) {
-      for (int i = 0; i < replicas; i++) {
-        server.replicas.add(start(program, fsync, 0, 0, parent));
-        try (Jedis replica = server.replicas.get(i).connect()) {
-          replica.replicaof("127.0.0.1", port);
-        }
-      }
-      fill(connection, members);
-      if (connection.waitReplicas(replicas, START_TIMEOUT.toMillis()) != replicas) {
-        throw new IOException("Redis's replicas did not catch up within " + START_TIMEOUT);
-      }
-      connection.configSet("appendfsync", fsync.name().toLowerCase(Locale.ROOT));
-    } catch (IOException | InterruptedException | RuntimeException failure) {
-      server.close();
-      throw failure;
-    }
-    return server;
-  }
-
-  private static void fill(Jedis connection, int members) {
-    Multiset<String> once =
-        IntStream.range(0, members).mapToObj(ZipfKeys::key).collect(toImmutableMultiset());
-    Recipe.SETS.forEach(set -> load(connection, set, once));
+    return new RedisServer(
+        program,
+        ServerProcess.start(command, directory, "Ready to accept connections", START_TIMEOUT),
+        port);
   }
 
   /** Adds each member once with its count, which is much faster than an increment per event. */
@@ -134,16 +99,11 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /** The sorted sets in which an increment counts. The last one has the counts of all time. */
-  public static List<String> sets() {
-    return Recipe.SETS;
-  }
-
   /** Opens a connection, which the caller closes. */
   public Jedis connect() {
     Connection connection = new Connection("127.0.0.1", port);
     connection.connect();
-    // A union of large sets, or the wait for a replica, outlasts the default of 2 s.
+    // A union of large sets outlasts the default of 2 s.
     connection.setSoTimeout(0);
     return new Jedis(connection);
   }
@@ -151,25 +111,20 @@ public final class RedisServer implements AutoCloseable {
   /**
    * Runs {@code redis-benchmark}, which is next to the server's program, and returns its report.
    */
-  public String benchmark(String... arguments) throws IOException, InterruptedException {
+  public String benchmark(List<String> arguments) throws IOException, InterruptedException {
     String sibling = Path.of(program).resolveSibling("redis-benchmark").toString();
-    List<String> command = Lists.newArrayList(sibling, "-q", "-p", Integer.toString(port));
-    Collections.addAll(command, arguments);
+    List<String> command = Lists.newArrayList(sibling, "--csv", "-p", Integer.toString(port));
+    command.addAll(arguments);
     return ServerProcesses.run(command);
   }
 
-  boolean isReplicated() {
-    return !replicas.isEmpty();
-  }
-
-  /** The CPU time that the server and its replicas have used, in nanoseconds. */
+  /** The CPU time that the server has used, in nanoseconds. */
   public double cpuNanos() {
-    return process.cpuNanos() + replicas.stream().mapToDouble(RedisServer::cpuNanos).sum();
+    return process.cpuNanos();
   }
 
   @Override
   public void close() {
     process.close();
-    replicas.forEach(RedisServer::close);
   }
 }

@@ -1,4 +1,4 @@
-/** Sends the loads of the other packages to Redis. */
+/** Runs the Redis that Tallyring is compared with. */
 @NullMarked
 package org.tallyring.benchmarks.redis;
 
