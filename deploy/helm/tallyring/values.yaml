@@ -1,10 +1,11 @@
 # Default values of the chart. values.schema.json defines the allowed values. See docs/guides/containers.md.
 
-# nodes: one StatefulSet, each of whose pods runs all roles. Recommended for a new release.
+# nodes: one StatefulSet, each of whose pods runs all roles.
 # separate: the roles zookeeper, bookie, shard and aggregator in their own pods.
 # Of each of three machines, nodes requests 1 core and 2Gi, and separate 2.1 cores and 4.5Gi.
-# A release cannot change its layout.
-layout: separate
+# A release cannot change its layout. Empty: nodes, unless the release has the volumes of separate roles.
+# helm template cannot see those, so set separate for such a release.
+layout: ""
 
 image:
   # Image name, without the tag.

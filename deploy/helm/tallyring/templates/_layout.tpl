@@ -1,7 +1,17 @@
 {{/* The two layouts: nodes, and separate processes. All templates take the root context. */}}
 
-{{/* "true" for nodes. The value is absent after helm upgrade --reuse-values from an earlier chart. */}}
+{{/*
+"true" for nodes. The value is absent after helm upgrade --reuse-values from an earlier chart.
+An empty one is resolved once, by whether the release has the volumes of separate bookies.
+*/}}
 {{- define "tallyring.nodes" -}}
+{{- if eq (toString .Values.layout) "" }}
+{{- $bookie := dict "root" . "role" "bookie" "number" 1 }}
+{{- $separate := and (.Capabilities.APIVersions.Has "v1/PersistentVolumeClaim") (or
+  (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "tallyring.claim" $bookie))
+  (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tallyring.name" $bookie))) }}
+{{- $_ := set .Values "layout" (ternary "separate" "nodes" (not (empty $separate))) }}
+{{- end -}}
 {{ if eq (.Values.layout | default "separate") "nodes" }}true{{ end }}
 {{- end }}
 

@@ -45,7 +45,7 @@
 {{- $value := get $.Values $role }}
 {{- range splitList "." $name }}{{ $value = get ($value | default dict) . }}{{ end }}
 {{- if $value }}
-{{- fail (printf "%s.%s has no effect with this layout. %s" $role $name (ternary (printf "Set node.%s instead" $name) "Set layout=nodes, or remove it" $nodes)) }}
+{{- fail (printf "%s.%s has no effect with this layout. %s" $role $name (ternary (printf "Set node.%s instead, or layout=separate" $name) "Set layout=nodes, or remove it" $nodes)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,13 +39,19 @@ final class Chart {
     return BuildFiles.deploy().resolve("helm/tallyring");
   }
 
+  /** As {@link #ofDefaults}, with the layout {@code separate}. */
+  static Chart with(String... values) {
+    return ofDefaults(
+        Stream.concat(Stream.of("layout=separate"), Stream.of(values)).toArray(String[]::new));
+  }
+
   /**
    * Renders the chart.
    *
    * @param values overrides as {@code NAME=VALUE}, as for {@code helm --set}
    * @throws IllegalStateException if Helm rejects the values
    */
-  static Chart with(String... values) {
+  static Chart ofDefaults(String... values) {
     TemplateCommand command =
         new Helm(folder())
             .template()

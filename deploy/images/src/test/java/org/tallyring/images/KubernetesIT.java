@@ -79,7 +79,7 @@ final class KubernetesIT {
     String name = "n".repeat(42);
     assertRejected("install n" + name, "at most 42 characters");
 
-    outputOf(helm("install " + name));
+    outputOf(helm("install " + name + " --set layout=separate"));
 
     // Three each of ZooKeeper servers, bookies and shards, two aggregators, and the Job.
     awaitPods("app.kubernetes.io/instance=" + name, 12);
@@ -138,14 +138,16 @@ final class KubernetesIT {
   void nodesAreRemovedOneAtATimeAndKeepTheirLayout() throws Exception {
     String nodes = "app.kubernetes.io/instance=small,app.kubernetes.io/component=node";
     String upgrade = "upgrade small --reuse-values --set ";
-    outputOf(helm("install small --set layout=nodes,userId=platform"));
+    outputOf(helm("install small --set userId=platform"));
     outputOf(
         helm(
             upgrade
                 + "node.replicas=5,verify.schedule=@weekly,backup.schedule=@daily,backup.to=s3://backups"));
     awaitPods(nodes, 5);
     assertThat(succeed("kubectl get cronjobs --output name").lines()).hasSize(2);
-    assertRejected("upgrade small --reset-values", "layout cannot change from nodes to separate");
+    assertRejected(
+        "upgrade small --reset-values --set layout=separate",
+        "layout cannot change from nodes to separate");
     assertRejected(upgrade + "node.voters=5", "node.voters cannot change from 3 to 5");
     assertRejected(upgrade + "security.enabled=false", "while the nodes run");
     assertRejected(upgrade + "node.storage.size=80Gi", "node.storage.size cannot change");
@@ -158,7 +160,7 @@ final class KubernetesIT {
     awaitPods(nodes, 3);
 
     succeed("helm uninstall small");
-    assertRejected("install small", "without the data of data-small-node-1");
+    assertRejected("install small --set layout=separate", "without the data of data-small-node-1");
   }
 
   @Test
@@ -172,7 +174,7 @@ final class KubernetesIT {
 
   @Test
   void zooKeeperAndSecurityChangeOnlyWhileThePodsAreStopped() throws Exception {
-    outputOf(helm("install guarded"));
+    outputOf(helm("install guarded --set layout=separate"));
     assertRejected("upgrade guarded --set zookeeper.replicas=1", "cannot change from 3 to 1");
     assertRejected("upgrade guarded --set zookeeper.replicas=5", "cannot change from 3 to 5");
     assertRejected("upgrade guarded --set security.enabled=false", "while the shards run");
@@ -189,7 +191,7 @@ final class KubernetesIT {
     String bookies = "app.kubernetes.io/instance=full,app.kubernetes.io/component=bookie";
     String podIds = "kubectl get pods --output jsonpath={.items[*].metadata.uid} --selector ";
     String upgrade = "upgrade full --set bookie.storage.size=80Gi";
-    outputOf(helm("install full"));
+    outputOf(helm("install full --set layout=separate"));
     awaitPods(bookies, 3);
     String before = succeed(podIds + bookies);
     assertRejected(upgrade, "bookie.storage.size cannot change from 50Gi to 80Gi");

@@ -16,13 +16,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.testkit.Tier;
 
-/** Renders the chart's layout {@code nodes}. */
+/** Renders the chart's default layout, {@code nodes}. */
 @Tag(Tier.INTEGRATIONS)
 final class NodeChartIT {
 
   private static Chart nodes(String... values) {
-    return Chart.with(
-        Stream.concat(Stream.of("layout=nodes"), Stream.of(values)).toArray(String[]::new));
+    return Chart.ofDefaults(values);
   }
 
   private static JsonNode set(String... values) {
