@@ -203,6 +203,9 @@ final class OperatedClusterIT {
     cluster.node(3).terminate();
     awaitProblem(
         "node-3: stopped", "NODE_DOWN", "Start it", "node-1 .*no: ZooKeeper needs its vote");
+    Tally.Outcome waited = cluster.tally(OBSERVER).run("status", "--wait", "--timeout=1s");
+    assertThat(waited.stderr()).contains("has not settled within 1s");
+    assertThat(waited.exitCode()).isEqualTo(1);
     cluster.node(1).kill9();
     awaitProblem(
         "no ZooKeeper quorum",
@@ -230,6 +233,9 @@ final class OperatedClusterIT {
               TimeUnit.MILLISECONDS);
       GeneratedCluster.init("node", cluster.directory().toString(), "--host=127.0.0.4");
       cluster.startNodes(4);
+      assertThat(run("status", "--wait"))
+          .containsPattern("(?m)(^node-\\d +up +\\S+ +1 .*\n){4}")
+          .contains("replicas:    3");
       replaceFirstNode();
       removeFourthNode();
 

@@ -5,10 +5,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.GetStatusRequest;
@@ -18,6 +22,7 @@ import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.proto.v1.Survival;
 import org.tallyring.query.text.MessageDocument;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
     name = "status",
@@ -25,19 +30,46 @@ import picocli.CommandLine.Command;
       "Shows the cluster's health: a verdict, each problem with its remedy, the nodes, and the failures that it survives.",
       "Exits with 0 only if the cluster is healthy; notices do not count. TSV has only the problems."
     },
-    footer = {"", "Examples:", "  tally status"})
+    footer = {"", "Examples:", "  tally status", "  tally status --wait"})
 public final class StatusCommand extends ReportCommand {
+
+  private static final String DEFAULT_TIMEOUT = "10m";
+
+  @Option(
+      names = "--wait",
+      description =
+          "First wait until all nodes run, no range moves, and all data has its replicas.")
+  private boolean wait;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      description =
+          "The time to wait, after which the exit code is 1. Default: " + DEFAULT_TIMEOUT + ".")
+  private @Nullable String timeout;
 
   @Override
   public void run() {
+    if (timeout != null && !wait) {
+      throw CliException.usage("--timeout needs --wait");
+    }
+    String limit = Objects.requireNonNullElse(timeout, DEFAULT_TIMEOUT);
     GetStatusResponse status =
-        callAdmin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
+        wait
+            ? new Settling(console, connection()).await(DurationOption.parse("--timeout", limit))
+            : callAdmin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
     switch (output.format()) {
       case TABLE -> print(status, console.out());
       case TSV -> print(problems(status));
       case JSON -> JsonLine.print(console.out(), MessageDocument.of(status));
     }
     console.out().flush();
+    if (wait && Settling.obstacle(status).isPresent()) {
+      throw CliException.failed(
+          "the cluster has not settled within "
+              + limit
+              + "; see its problems above, or raise --timeout");
+    }
     exitCode = status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;
   }
 

@@ -1,0 +1,74 @@
+package org.tallyring.cli.cluster;
+
+import com.google.common.collect.Comparators;
+import com.google.common.collect.ImmutableSet;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import org.tallyring.cli.output.Console;
+import org.tallyring.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.proto.v1.GetStatusRequest;
+import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.proto.v1.StatusProblem;
+
+/** Polls the status until the cluster has settled. */
+record Settling(Console console, ServerConnection connection) {
+
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  /**
+   * Longer than a server takes for a status, so that a poll just before the deadline can finish.
+   */
+  private static final Duration MIN_POLL_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The notices and warnings of a cluster whose nodes, ranges or replicas have yet to arrive. */
+  private static final ImmutableSet<String> UNSETTLED =
+      ImmutableSet.of(
+          "REBALANCING",
+          "NODE_DOWN",
+          "NODE_UNREACHABLE",
+          "NODE_FLAPPING",
+          "ZOOKEEPER_DOWN",
+          "NO_SESSION",
+          "UNDER_REPLICATED",
+          "STORAGE_UNKNOWN");
+
+  /** Returns the first problem that a settled cluster does not have. */
+  static Optional<StatusProblem> obstacle(GetStatusResponse status) {
+    return status.getProblemsList().stream()
+        .filter(each -> each.getSeverity().equals("critical") || UNSETTLED.contains(each.getCode()))
+        .findFirst();
+  }
+
+  /** Returns the first settled status, or the last one when the time is up. */
+  GetStatusResponse await(Duration timeout) {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    Set<String> noted = new HashSet<>();
+    while (true) {
+      Duration remaining = Duration.ofNanos(deadlineNanos - System.nanoTime());
+      GetStatusResponse status =
+          connection.callWithin(
+              Comparators.max(remaining, MIN_POLL_TIMEOUT),
+              connection.adminStub(),
+              stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()),
+              failure -> console.note(failure.getMessage() + "; waiting"));
+      StatusProblem obstacle = obstacle(status).orElse(null);
+      if (obstacle == null || System.nanoTime() - deadlineNanos >= 0) {
+        return status;
+      }
+      if (noted.add(obstacle.getCode())) {
+        console.note(
+            "waiting: %s (%s)"
+                .formatted(TerminalText.of(obstacle.getMessage()), obstacle.getCode()));
+      }
+      LockSupport.parkNanos(POLL.toNanos());
+      if (Thread.currentThread().isInterrupted()) {
+        throw CliException.failed("interrupted");
+      }
+    }
+  }
+}
