@@ -6,7 +6,7 @@
 
   <groupId>org.tallyring</groupId>
   <artifactId>tallyring-parent</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
 
   <name>Tallyring</name>

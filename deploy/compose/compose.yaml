@@ -16,7 +16,7 @@ name: tallyring
 
 x-process: &process
   # mvn package -Pimages -DskipTests, then docker load --input deploy/images/target/tallyring-*-image.tar
-  image: tallyring:0.10.0
+  image: tallyring:0.11.0
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]

@@ -10,7 +10,7 @@
 
   <groupId>org.tallyring</groupId>
   <artifactId>tallyring-bom</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0</version>
   <packaging>pom</packaging>
 
   <name>Tallyring: BOM</name>

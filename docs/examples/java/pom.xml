@@ -18,7 +18,7 @@
     <dependency>
       <groupId>org.tallyring</groupId>
       <artifactId>tallyring-proto</artifactId>
-      <version>0.10.0</version>
+      <version>0.11.0</version>
     </dependency>
     <!-- The transport, in the version of gRPC that tallyring-proto uses. -->
     <dependency>

@@ -45,7 +45,8 @@ public final class MetricCommand {
 
   @Command(
       name = "create",
-      description = "Adds a metric to a namespace; does nothing if it exists.",
+      description =
+          "Adds a metric to a namespace. If it exists with the same options, nothing changes; with others, the command fails.",
       footer = {
         "",
         "Examples:",

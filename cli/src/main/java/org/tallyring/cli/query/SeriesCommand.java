@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
     name = "series",
     description = {
       "Shows the counts of a key, or the total of all keys, step by step.",
-      "The first and the last step are clipped to the selected time, so the steps add up to its total. A step in progress has its count so far."
+      "The first and the last step are clipped to the selected time, so the steps of a sum add up to its total. A step in progress has its count so far."
     },
     footer = {
       "",
