@@ -19,7 +19,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
-/** Moves a cluster of separate processes to three nodes, by the steps in docs/guides/cluster.md. */
+/** Moves a cluster of separate processes to three nodes, by the steps in docs/guides/roles.md. */
 @Tag(Tier.CLUSTERS)
 final class MoveToNodesIT {
 

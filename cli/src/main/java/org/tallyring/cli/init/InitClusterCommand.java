@@ -127,7 +127,7 @@ final class InitClusterCommand extends ConsoleCommand {
       defaultValue = "7070",
       description = {
         "The aggregators' port for REST and gRPC. Default: ${DEFAULT-VALUE}.",
-        "The other ports are offsets from P; see docs/guides/cluster.md. Further ZooKeeper servers and bookies on a host use the following ports."
+        "The other ports are offsets from P; see docs/guides/roles.md. Further ZooKeeper servers and bookies on a host use the following ports."
       })
   private int port;
 

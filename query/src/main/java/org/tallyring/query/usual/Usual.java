@@ -12,7 +12,7 @@ import java.util.stream.DoubleStream;
  * the two variances add, and halving is as unusual as doubling.
  *
  * Rules evaluate this during replay, so a change of any result needs a new storage format. StrictMath
- * gives every server the same bits. docs/internals/accuracy.md compares the alternatives.
+ * gives every server the same bits. docs/reference/accuracy.md compares the alternatives.
  */
 /**
  * The expected count of a period and its spread, learned from equal periods of the past. Counts are

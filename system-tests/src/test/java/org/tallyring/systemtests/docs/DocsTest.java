@@ -47,7 +47,8 @@ final class DocsTest {
       Pattern.compile(".*\\.(conf|html|js|json|service|tpl|txt|xml|yaml|yml)|deploy/bin/.*");
 
   private static final Path DOCS = Path.of("docs");
-  private static final Path INDEX = DOCS.resolve("README.md");
+  private static final Path INTERNALS = DOCS.resolve("internals");
+ private static final String INDEX = "README.md";
 
   private static final String REASON = "ERROR_REASON_";
 
@@ -153,14 +154,23 @@ final class DocsTest {
   }
 
   @Test
-  void theIndexListsEveryPage() {
-    Set<Path> listed =
-        matches(LINK, pages.getOrDefault(INDEX, "")).stream()
-            .map(link -> DOCS.resolve(link.group(1)).normalize())
-            .collect(Collectors.toSet());
-    assertThat(pages.keySet())
-        .filteredOn(page -> page.startsWith(DOCS) && !page.equals(INDEX) && !listed.contains(page))
-        .isEmpty();
+  void theIndexOfItsAudienceListsEveryPage() {
+    Predicate<Path> internal = page -> page.startsWith(INTERNALS) && !page.endsWith(INDEX);
+    assertThat(listedIn(DOCS))
+        .containsAll(pagesIn(DOCS).filter(internal.negate()).toList())
+        .noneMatch(internal);
+    assertThat(listedIn(INTERNALS)).containsAll(pagesIn(INTERNALS).toList());
+  }
+
+  private static Stream<Path> pagesIn(Path directory) {
+    return pages.keySet().stream()
+        .filter(page -> page.startsWith(directory) && !page.equals(directory.resolve(INDEX)));
+  }
+
+  private static List<Path> listedIn(Path directory) {
+    return matches(LINK, pages.getOrDefault(directory.resolve(INDEX), "")).stream()
+        .map(link -> directory.resolve(link.group(1)).normalize())
+        .toList();
   }
 
   @Test

@@ -29,7 +29,8 @@ final class GuidesIT {
     "grafana.md, 1",
     "shop-orders.md, 5",
     "best-sellers.md, 6",
-    "corrections.md, 2"
+    "corrections.md, 2",
+    "../getting-started/walk-through.md, 6"
   })
   void everyBlockPrintsTheDocumentedOutput(String page, int blocks) throws IOException {
     Scenes scenes = Scenes.of("guides/" + page);

@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,20 +7,20 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.systemtests.docs.Scenes;
+
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
-/** Runs the walk-through and checks its output. */
+/** Runs a standalone through windows, strategies, a crash and a restore, and checks the output. */
 @Tag(Tier.INTEGRATIONS)
-final class WalkThroughIT {
+final class StrategiesDrillIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
-    Scenes scenes = Scenes.of("getting-started/walk-through.md");
+    Scenes scenes = Scenes.of("../system-tests/src/test/resources/drills/strategies.md");
     assertThat(scenes.size()).isEqualTo(8);
     String warnings =
         scenes.run(
