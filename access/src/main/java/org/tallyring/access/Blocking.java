@@ -3,6 +3,7 @@ package org.tallyring.access;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -71,6 +73,17 @@ public final class Blocking {
   /** As {@link #toCompletion(Supplier)}, for work without a result. */
   public static void runToCompletion(Runnable work) {
     Context.current().fork().run(work);
+  }
+
+  /** Runs work on this thread that goes on if the caller leaves, until the call's deadline. */
+  public static <T extends @Nullable Object> T untilDeadline(
+      ScheduledExecutorService timer, Supplier<T> work) {
+    Deadline deadline = Context.current().getDeadline();
+    Context fork = Context.current().fork();
+    try (Context.CancellableContext context =
+        deadline == null ? fork.withCancellation() : fork.withDeadline(deadline, timer)) {
+      return in(context, work);
+    }
   }
 
   private static <T extends @Nullable Object> T in(Context context, Supplier<T> task) {

@@ -36,20 +36,23 @@ final class BlockingTest {
     assertThat(stalled).isNotDone();
   }
 
+  private static Deadline inOneSecond(ManualScheduler timer) {
+    return Deadline.after(
+        1,
+        TimeUnit.SECONDS,
+        new Deadline.Ticker() {
+          @Override
+          public long nanoTime() {
+            return timer.nanoTime();
+          }
+        });
+  }
+
   @Test
   void aWaitEndsAtTheDeadline() {
     ManualScheduler timer = new ManualScheduler();
-    Deadline deadline =
-        Deadline.after(
-            1,
-            TimeUnit.SECONDS,
-            new Deadline.Ticker() {
-              @Override
-              public long nanoTime() {
-                return timer.nanoTime();
-              }
-            });
-    var _ = Blocking.start(Context.ROOT.withDeadline(deadline, timer), this::waitForStalled);
+    var _ =
+        Blocking.start(Context.ROOT.withDeadline(inOneSecond(timer), timer), this::waitForStalled);
 
     timer.advance(Duration.ofSeconds(1));
 
@@ -82,6 +85,21 @@ final class BlockingTest {
                 }));
 
     assertThat(task.join()).isEqualTo("complete");
+  }
+
+  @Test
+  void aChangeOutlastsItsCallerUntilTheDeadline() {
+    ManualScheduler timer = new ManualScheduler();
+    var task =
+        Blocking.start(
+            Context.ROOT.withDeadline(inOneSecond(timer), timer),
+            () -> Blocking.untilDeadline(timer, this::waitForStalled));
+    started.join();
+
+    task.cancel(false);
+    timer.advance(Duration.ofSeconds(1));
+
+    assertThat(woken.join()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
   }
 
   @Test

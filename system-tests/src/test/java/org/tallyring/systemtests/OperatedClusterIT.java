@@ -203,7 +203,7 @@ final class OperatedClusterIT {
     cluster.node(3).terminate();
     awaitProblem(
         "node-3: stopped", "NODE_DOWN", "Start it", "node-1 .*no: ZooKeeper needs its vote");
-    Tally.Outcome waited = cluster.tally(OBSERVER).run("status", "--wait", "--timeout=1s");
+    Tally.Outcome waited = cluster.tally(OBSERVER).run("status", "--wait=1s");
     assertThat(waited.stderr()).contains("has not settled within 1s");
     assertThat(waited.exitCode()).isEqualTo(1);
     cluster.node(1).kill9();

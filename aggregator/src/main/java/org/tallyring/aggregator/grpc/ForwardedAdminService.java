@@ -11,7 +11,9 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.ServerCalls;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Blocking;
 import org.tallyring.access.Call;
@@ -37,6 +39,7 @@ import org.tallyring.proto.v1.RestoreSnapshotResponse;
  * <ul>
  *   <li>A unary call fails over to another shard if it has an {@code idempotency_level}, and
  *       otherwise only if it was never sent.
+ *   <li>A unary call with side effects goes on until its timeout if the caller leaves.
  *   <li>If an {@code IDEMPOTENT} call returns a definition in the field {@code namespace}, the
  *       namespace directory caches it, so that the caller's next query sees the change. A request
  *       with {@code dry_run} leaves the directory unchanged.
@@ -94,7 +97,11 @@ public final class ForwardedAdminService {
   private <Q, R> R forward(MethodDescriptor<Q, R> method, Q request) {
     Call call = Call.current();
     Retry retry = method.isIdempotent() ? Retry.SAFE : Retry.UNSAFE;
-    R response = await(call.whileOpen(calls.toAny(method, request, call.timeout(), retry)));
+    Supplier<CompletableFuture<R>> send = () -> calls.toAny(method, request, call.timeout(), retry);
+    R response =
+        method.isSafe()
+            ? await(call.whileOpen(send.get()))
+            : Blocking.toCompletion(() -> await(send.get()));
     FieldDescriptor stored = storedDefinition(method);
     if (stored != null && !isDryRun((Message) request)) {
       namespaces.put((NamespaceDefinition) ((Message) response).getField(stored));

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.option.ReportCommand;
@@ -33,30 +32,25 @@ import picocli.CommandLine.Option;
     footer = {"", "Examples:", "  tally status", "  tally status --wait"})
 public final class StatusCommand extends ReportCommand {
 
-  private static final String DEFAULT_TIMEOUT = "10m";
+  private static final String DEFAULT_WAIT = "10m";
 
   @Option(
       names = "--wait",
+      arity = "0..1",
+      paramLabel = "SPAN",
+      fallbackValue = DEFAULT_WAIT,
       description =
-          "First wait until all nodes run, no range moves, and all data has its replicas.")
-  private boolean wait;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "TIME",
-      description =
-          "The time to wait, after which the exit code is 1. Default: " + DEFAULT_TIMEOUT + ".")
-  private @Nullable String timeout;
+          "First wait until all nodes run, no range moves, and all data has its replicas."
+              + " Exit with 1 if that takes longer than SPAN. Default: "
+              + DEFAULT_WAIT
+              + ".")
+  private @Nullable String wait;
 
   @Override
   public void run() {
-    if (timeout != null && !wait) {
-      throw CliException.usage("--timeout needs --wait");
-    }
-    String limit = Objects.requireNonNullElse(timeout, DEFAULT_TIMEOUT);
     GetStatusResponse status =
-        wait
-            ? new Settling(console, connection()).await(DurationOption.parse("--timeout", limit))
+        wait != null
+            ? new Settling(console, connection()).await(DurationOption.parse("--wait", wait))
             : callAdmin(stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
     switch (output.format()) {
       case TABLE -> print(status, console.out());
@@ -64,11 +58,11 @@ public final class StatusCommand extends ReportCommand {
       case JSON -> JsonLine.print(console.out(), MessageDocument.of(status));
     }
     console.out().flush();
-    if (wait && Settling.obstacle(status).isPresent()) {
+    if (wait != null && Settling.obstacle(status).isPresent()) {
       throw CliException.failed(
           "the cluster has not settled within "
-              + limit
-              + "; see its problems above, or raise --timeout");
+              + wait
+              + "; see its problems above, or give --wait more time");
     }
     exitCode = status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;
   }

@@ -120,7 +120,7 @@ final class HistoryRepair {
       for (JournalEntry entry : entries) {
         while (ranges
             .find(rangeId)
-            .map(range -> await(range.append(entry, engine -> true)))
+            .map(range -> Blocking.toCompletion(() -> await(range.append(entry, engine -> true))))
             .isEmpty()) {
           beforeRetry.run();
           Blocking.sleep(RETRY_DELAY);

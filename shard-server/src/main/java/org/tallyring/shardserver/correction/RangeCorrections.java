@@ -57,8 +57,13 @@ public final class RangeCorrections {
     // A deletion reads no file, so only a query counts the heavy hitters that are on disk.
     CompletableFuture<@Nullable KeyMatches> found =
         range.read(engine -> engine.reads().matches(keys));
+    // If the deadline stopped it, no retry could delete from a range whose read takes longer.
     KeyMatches matches =
-        RangeOwners.served(rangeId, named.getDryRun() ? await(found) : delete(range, entry, found));
+        RangeOwners.served(
+            rangeId,
+            named.getDryRun()
+                ? await(found)
+                : Blocking.<@Nullable KeyMatches>toCompletion(() -> delete(range, entry, found)));
     return DeleteRangeKeysResponse.newBuilder()
         .setDeleted(
             DeleteKeysResponse.newBuilder()

@@ -105,7 +105,7 @@ final class ColdMethods {
     }
 
     void here(Function<Q, R> handler) {
-      Function<Q, R> served = request -> serve(request, () -> handler.apply(request));
+      Function<Q, R> served = request -> serve(request, () -> handle(handler, request));
       directMethods = directMethods.with(method, DirectCalls.cold(served, routing.scheduler));
       add(
           ServerCalls.asyncUnaryCall(
@@ -163,6 +163,13 @@ final class ColdMethods {
                     requests.read().ifPresent(first -> serveStream(first, responses, fromFirst)));
             return requests;
           }));
+    }
+
+    /** A change outlasts its caller, so that the audit log has its outcome. */
+    private R handle(Function<Q, R> handler, Q request) {
+      return method.isSafe()
+          ? handler.apply(request)
+          : Blocking.untilDeadline(routing.scheduler, () -> handler.apply(request));
     }
 
     private void add(ServerCallHandler<Q, R> handler) {

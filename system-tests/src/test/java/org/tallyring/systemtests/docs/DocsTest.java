@@ -48,7 +48,7 @@ final class DocsTest {
 
   private static final Path DOCS = Path.of("docs");
   private static final Path INTERNALS = DOCS.resolve("internals");
- private static final String INDEX = "README.md";
+  private static final String INDEX = "README.md";
 
   private static final String REASON = "ERROR_REASON_";
 
