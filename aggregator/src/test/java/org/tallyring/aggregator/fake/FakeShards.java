@@ -2,6 +2,7 @@ package org.tallyring.aggregator.fake;
 
 import com.google.protobuf.ByteString;
 import io.grpc.BindableService;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -106,6 +107,12 @@ public final class FakeShards {
 
   /** The uid of the namespace "default". */
   public static final long UID = 7;
+
+  /** The deletion of this namespace gets no response. */
+  public static final String STALLED_NAMESPACE = "stalled";
+
+  /** The context of the call that deletes {@link #STALLED_NAMESPACE}. */
+  public final CompletableFuture<Context> stalledDeletion = new CompletableFuture<>();
 
   private final InstantSource clock;
   private final RangeTable table;
@@ -724,6 +731,10 @@ public final class FakeShards {
     @Override
     public void deleteNamespace(
         DeleteNamespaceRequest request, StreamObserver<DeleteNamespaceResponse> call) {
+      if (request.getName().equals(STALLED_NAMESPACE)) {
+        stalledDeletion.complete(Context.current());
+        return;
+      }
       synchronized (FakeShards.this) {
         namespaces.remove(request.getName());
       }

@@ -610,6 +610,19 @@ final class GrpcTest {
   }
 
   @Test
+  void aChangeOutlastsItsCaller() {
+    var deletion =
+        AdminServiceGrpc.newFutureStub(running.channel)
+            .deleteNamespace(
+                DeleteNamespaceRequest.newBuilder().setName(FakeShards.STALLED_NAMESPACE).build());
+    Context atShard = running.shards.stalledDeletion.join();
+
+    deletion.cancel(true);
+
+    await().during(Duration.ofMillis(300)).until(() -> !atShard.isCancelled());
+  }
+
+  @Test
   void forwardsEventsWithBackpressureAndPropagatesCancellation() {
     Context.CancellableContext watching = Context.current().withCancellation();
     watching.run(() -> {
