@@ -360,9 +360,10 @@ final class ShardLifecycleIT {
   void adminCallsToAStalledZooKeeperEndAtTheirDeadlinesAndDelayNoWrite() {
     TallyProcess zooKeeper = cluster.role(cluster.zookeepers().get(0));
     var admin = AdminServiceGrpc.newFutureStub(cluster.api().admin().getChannel());
+    cluster.tally().succeed("namespace", "create", "stalled", "--metrics", "clicks");
     long threads = platformThreads();
     try (WriteProbes probes =
-        new WriteProbes(cluster.shardAddresses(), "default", cluster.api().topology(), "shard-2")) {
+        new WriteProbes(cluster.shardAddresses(), "stalled", cluster.api().topology(), "shard-2")) {
       probes.awaitWrites();
       zooKeeper.pause();
       try {

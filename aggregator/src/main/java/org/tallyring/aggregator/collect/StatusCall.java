@@ -34,7 +34,8 @@ public final class StatusCall {
     List<CompletableFuture<GetStatusResponse>> pending = new ArrayList<>();
     addresses.stream().limit(1).forEach(first -> pending.add(start(calls, first)));
     if (pending.isEmpty()
-        || !isConclusive(Blocking.awaitOr(pending.getFirst(), HEDGE_DELAY, null))) {
+        || !isConclusive(
+            Blocking.<@Nullable GetStatusResponse>awaitOr(pending.getFirst(), HEDGE_DELAY, null))) {
       addresses.stream().skip(1).limit(MAX_HEDGES).forEach(next -> pending.add(start(calls, next)));
     }
     GetStatusResponse status = null;

@@ -13,7 +13,6 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
-import org.tallyring.proto.v1.StatusProblem;
 
 /** Polls the status until the cluster has settled. */
 record Settling(Console console, ServerConnection connection) {
@@ -35,13 +34,19 @@ record Settling(Console console, ServerConnection connection) {
           "ZOOKEEPER_DOWN",
           "NO_SESSION",
           "UNDER_REPLICATED",
+          "ADDING_REPLICAS",
           "STORAGE_UNKNOWN");
 
-  /** Returns the first problem that a settled cluster does not have. */
-  static Optional<StatusProblem> obstacle(GetStatusResponse status) {
+  /** Describes the first reason for which a cluster has not settled. */
+  static Optional<String> obstacle(GetStatusResponse status) {
     return status.getProblemsList().stream()
         .filter(each -> each.getSeverity().equals("critical") || UNSETTLED.contains(each.getCode()))
-        .findFirst();
+        .findFirst()
+        .map(each -> "%s (%s)".formatted(TerminalText.of(each.getMessage()), each.getCode()))
+        .or(() ->
+            status.hasStoredReplicas()
+                ? Optional.empty()
+                : Optional.of("the replicas are not counted yet"));
   }
 
   /** Returns the first settled status, or the last one when the time is up. */
@@ -56,14 +61,12 @@ record Settling(Console console, ServerConnection connection) {
               connection.adminStub(),
               stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()),
               failure -> console.note(failure.getMessage() + "; waiting"));
-      StatusProblem obstacle = obstacle(status).orElse(null);
+      String obstacle = obstacle(status).orElse(null);
       if (obstacle == null || System.nanoTime() - deadlineNanos >= 0) {
         return status;
       }
-      if (noted.add(obstacle.getCode())) {
-        console.note(
-            "waiting: %s (%s)"
-                .formatted(TerminalText.of(obstacle.getMessage()), obstacle.getCode()));
+      if (noted.add(obstacle)) {
+        console.note("waiting: " + obstacle);
       }
       LockSupport.parkNanos(POLL.toNanos());
       if (Thread.currentThread().isInterrupted()) {

@@ -271,12 +271,21 @@ final class Diagnosis {
               "stored data has too few replicas, in "
                   + replicas.getUnderReplicatedLedgers()
                   + " of its ledgers"));
+    } else if (replicas.getPendingBytes() > 0 || lacksNewReplicas()) {
+      add(Problem.ADDING_REPLICAS.of("stored data is being copied to further nodes"));
     }
     if (replicas.getCountFailed()) {
       add(
           Problem.STORAGE_UNKNOWN.of(
               "the replicas of stored data cannot be counted", seen.nodeOf(view.controller())));
     }
+  }
+
+  /** The last count may precede a new bookie, or the closing of the ledgers that need copies. */
+  private boolean lacksNewReplicas() {
+    int writable = seen.writableBookies().size();
+    int target = ReplicaSetting.targetReplicas(writable, ReplicaSetting.of(view.maintenance()));
+    return status.hasStoredReplicas() && status.getStoredReplicas() < Math.min(target, writable);
   }
 
   private void checkJournalTimes() {

@@ -239,6 +239,14 @@ final class DiagnosisTest {
   }
 
   @Test
+  void replicasAreBeingAddedUntilTheCountReachesTheTarget() {
+    members.get(0).getStoredReplicasBuilder().setPendingBytes(1);
+    assertStatus("healthy", "abcd", "ADDING_REPLICAS[]");
+    members.get(0).getStoredReplicasBuilder().setPendingBytes(0).putByRange(0, 2);
+    assertStatus("healthy", "abcd", "ADDING_REPLICAS[]");
+  }
+
+  @Test
   void aNodeCanStopOnlyIfItsRangesFitElsewhere() {
     IDS.forEach(id -> useHeap(id, 75));
     assertStatus("healthy", "abcd");

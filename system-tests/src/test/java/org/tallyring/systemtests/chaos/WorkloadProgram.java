@@ -32,7 +32,7 @@ final class WorkloadProgram {
             List.of(arguments[1].split(",")),
             Integer.parseInt(arguments[2]),
             security::client,
-            security.credentials().forChannel());
+            security.channelCredentials());
     long seed = Long.parseLong(arguments[5]);
     List<String> wrong;
     try (SentJournal journal = new SentJournal(Path.of(arguments[4]));

@@ -1,12 +1,20 @@
 package org.tallyring.systemtests.cluster;
 
+import io.grpc.CallCredentials;
+import io.grpc.ChannelCredentials;
+import io.grpc.CompositeChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.Metadata;
+import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.CallerFile;
 import org.tallyring.cli.security.SecurityDirectory;
@@ -80,6 +88,26 @@ public final class ClusterSecurity {
             ShownToken.in(files.adminToken()));
   }
 
+  /** The admin's credentials from gRPC's own classes, which every release has. */
+  public ChannelCredentials channelCredentials() throws IOException {
+    if (files == null) {
+      return InsecureChannelCredentials.create();
+    }
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+        "Bearer " + Files.readString(files.adminToken()).strip());
+    return CompositeChannelCredentials.create(
+        TlsChannelCredentials.newBuilder().trustManager(files.authority().toFile()).build(),
+        new CallCredentials() {
+          @Override
+          public void applyRequestMetadata(
+              RequestInfo request, Executor executor, MetadataApplier applier) {
+            applier.apply(headers);
+          }
+        });
+  }
+
   /** The command-line options with the admin's credentials. */
   public List<String> options() {
     return files == null
@@ -91,8 +119,6 @@ public final class ClusterSecurity {
   /** A client builder with the admin's credentials. */
   public TallyringClient.Builder client() {
     TallyringClient.Builder client = TallyringClient.builder();
-    return files == null
-        ? client
-        : client.tls(files.authority()).token(ShownToken.in(files.adminToken()).text());
+    return files == null ? client : client.tls(files.authority()).tokenFile(files.adminToken());
   }
 }

@@ -76,6 +76,7 @@ public enum Problem {
       "Run `tally export --events` again, with --skip-gap after a gap. Add --retain 0s to end the archive"),
   BACKUP_OLD(Severity.WARNING, "Run `tally backup`, and check its schedule"),
   REBALANCING(Severity.NOTICE, "Wait: the ranges move automatically"),
+  ADDING_REPLICAS(Severity.NOTICE, "Wait: the data is copied automatically"),
   CLOCK_JUMPED(
       Severity.NOTICE,
       "If it is wrong, correct it within an hour of the jump, before data expires by it"),
