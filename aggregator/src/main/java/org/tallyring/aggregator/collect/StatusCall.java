@@ -33,9 +33,7 @@ public final class StatusCall {
     List<String> addresses = calls.rotatedAddresses();
     List<CompletableFuture<GetStatusResponse>> pending = new ArrayList<>();
     addresses.stream().limit(1).forEach(first -> pending.add(start(calls, first)));
-    if (pending.isEmpty()
-        || !isConclusive(
-            Blocking.<@Nullable GetStatusResponse>awaitOr(pending.getFirst(), HEDGE_DELAY, null))) {
+    if (!pending.isEmpty() && needsHedge(pending.getFirst())) {
       addresses.stream().skip(1).limit(MAX_HEDGES).forEach(next -> pending.add(start(calls, next)));
     }
     GetStatusResponse status = null;
@@ -53,6 +51,12 @@ public final class StatusCall {
         AdminServiceGrpc.getGetStatusMethod(),
         GetStatusRequest.getDefaultInstance(),
         TIMEOUT);
+  }
+
+  private static boolean needsHedge(CompletableFuture<GetStatusResponse> first) {
+    return !Blocking.isDoneWithin(first, HEDGE_DELAY)
+        || first.isCompletedExceptionally()
+        || !isConclusive(first.resultNow());
   }
 
   private static boolean isConclusive(@Nullable GetStatusResponse status) {

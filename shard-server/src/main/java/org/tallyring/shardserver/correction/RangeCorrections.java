@@ -75,7 +75,9 @@ public final class RangeCorrections {
   /** Deletes the keys even if their history is unreadable. */
   private static @Nullable KeyMatches delete(
       RangeHandle range, JournalEntry entry, CompletableFuture<@Nullable KeyMatches> found) {
-    KeyMatches before = Blocking.<@Nullable KeyMatches>awaitOr(found, Blocking.FOREVER, null);
+    boolean read =
+        Blocking.isDoneWithin(found, Blocking.FOREVER) && !found.isCompletedExceptionally();
+    KeyMatches before = read ? found.resultNow() : null;
     return await(
         range.append(
             entry,
