@@ -39,7 +39,7 @@ public final class StatusCall {
     GetStatusResponse status = null;
     while (!pending.isEmpty() && !isConclusive(status)) {
       CompletableFuture<GetStatusResponse> done = Blocking.awaitAny(pending);
-      pending.remove(done);
+      pending.removeIf(each -> each == done);
       status = done.isCompletedExceptionally() ? status : done.resultNow();
     }
     return status == null ? withoutShards(cluster, addresses) : status;

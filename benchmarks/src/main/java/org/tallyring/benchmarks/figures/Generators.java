@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
@@ -103,6 +104,6 @@ final class Generators {
     } else {
       SteadyWrites.during(writer, sample);
     }
-    return Futures.getUnchecked(sample);
+    return Objects.requireNonNull(Futures.getUnchecked(sample));
   }
 }

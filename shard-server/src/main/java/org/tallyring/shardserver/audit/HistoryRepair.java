@@ -87,7 +87,7 @@ final class HistoryRepair {
         damage.add(new Damage(part, ofPart));
       }
     }
-    return damage;
+    return List.copyOf(damage);
   }
 
   private static @Nullable String problemOf(Runnable read) {

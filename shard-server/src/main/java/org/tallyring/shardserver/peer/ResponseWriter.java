@@ -44,6 +44,7 @@ public final class ResponseWriter<T> {
   }
 
   /** As {@link #send(Object)}, for a call that holds resources which a stalled caller must free. */
+  @SuppressWarnings("ThreadPriorityCheck") // A virtual thread's yield is not a mere hint.
   public void send(T message, Duration stallLimit) {
     Blocking.checkCancelled();
     for (var wait = whenReady(); wait != null; wait = whenReady()) {

@@ -3,7 +3,6 @@ package org.tallyring.shardserver.read;
 import static org.tallyring.access.Blocking.await;
 
 import com.google.common.collect.ImmutableSet;
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -114,7 +113,9 @@ public final class SourcePositionsReader {
    */
   private static GetSourcePositionsResponse firstOf(
       FanOut.Result<GetSourcePositionsResponse> lock) {
-    return Iterables.getFirst(lock.responses(), GetSourcePositionsResponse.getDefaultInstance());
+    return lock.responses().stream()
+        .findFirst()
+        .orElse(GetSourcePositionsResponse.getDefaultInstance());
   }
 
   private CompletableFuture<List<FanOut.Part<GetSourcePositionsResponse>>> local(
