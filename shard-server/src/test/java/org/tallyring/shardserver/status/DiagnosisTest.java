@@ -24,6 +24,7 @@ import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.NodeStatus;
+import org.tallyring.proto.v1.StatusProblem;
 import org.tallyring.proto.v1.Task;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
@@ -145,7 +146,9 @@ final class DiagnosisTest {
     assertStatus("degraded", "abcd", "NO_ROOM_FOR_REPAIR[b, c, d]");
 
     maintenance.setReplicas(5);
-    assertThat(status().getProblemsList()).isEmpty();
+    assertThat(status().getProblemsList())
+        .extracting(StatusProblem::getCode)
+        .containsExactly("ADDING_REPLICAS");
   }
 
   @Test
