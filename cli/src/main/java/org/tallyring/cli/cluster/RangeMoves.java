@@ -2,6 +2,7 @@ package org.tallyring.cli.cluster;
 
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToIntFunction;
@@ -35,7 +36,7 @@ final class RangeMoves {
     this.console = console;
     this.connection = connection;
     this.timeout = timeout;
-    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+    this.deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
   }
 
   /**

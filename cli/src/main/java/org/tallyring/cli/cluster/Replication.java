@@ -2,6 +2,7 @@ package org.tallyring.cli.cluster;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.tallyring.cli.output.Console;
@@ -34,7 +35,7 @@ final class Replication {
     this.console = console;
     this.connection = connection;
     this.timeout = timeout;
-    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+    this.deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
   }
 
   List<Bookie> bookies() {

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
@@ -51,7 +52,7 @@ record Settling(Console console, ServerConnection connection) {
 
   /** Returns the first settled status, or the last one when the time is up. */
   GetStatusResponse await(Duration timeout) {
-    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    long deadlineNanos = System.nanoTime() + TimeUnit.NANOSECONDS.convert(timeout);
     Set<String> noted = new HashSet<>();
     while (true) {
       Duration remaining = Duration.ofNanos(deadlineNanos - System.nanoTime());

@@ -183,10 +183,11 @@ final class RecordRound {
     }
 
     private void attempt(List<RangeBatch> ofRange, ReceivedBatch batch, boolean wasInDoubt) {
+      long waited = TimeUnit.NANOSECONDS.toMillis(elapsedNanos());
       var _ =
           services
               .router
-              .route(session, batch, call.sender())
+              .route(session, batch.olderBy(waited), call.sender())
               .thenAccept(response -> onResponse(ofRange, batch, response, wasInDoubt))
               .exceptionally(bug -> {
                 decide(ofRange, PartResult.unknown(Calls.toStatus(bug)));

@@ -460,4 +460,23 @@ final class RequestRetryTest {
             List.of(count("clicks", 0, Window.WINDOW_HOUR), count("clicks", 0, Window.WINDOW_DAY)))
         .containsExactly(0L, 1L);
   }
+
+  @Test
+  void theWaitForAnOwnerAddsToTheAge() throws Exception {
+    int sinceTheHour = (int) (ShardCluster.NOW % 3_600_000);
+    var waiting =
+        CounterServiceGrpc.newFutureStub(counters.getChannel())
+            .record(
+                request(0, increment("clicks", ShardCluster.UNOWNED, 1))
+                    .setAgeMillis(sinceTheHour)
+                    .build());
+    // Requests start in order, so the first has then found no owner.
+    record(request(0, increment("clicks", 0, 1)).setRequestId(ShardCluster.session(2)));
+
+    cluster.assign(ShardCluster.UNOWNED, FIRST);
+
+    assertThat(waiting.get().getApplied()).isEqualTo(1);
+    assertThat(count("clicks", ShardCluster.UNOWNED, Window.WINDOW_HOUR)).isZero();
+    assertThat(count("clicks", ShardCluster.UNOWNED, Window.WINDOW_DAY)).isEqualTo(1);
+  }
 }

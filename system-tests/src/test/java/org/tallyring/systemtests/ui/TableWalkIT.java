@@ -319,13 +319,16 @@ final class TableWalkIT {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** The rows of all tables and the tiles, each after the id of its panel. */
+  /**
+   * The rows of all tables and the tiles, each after the id of its panel. One script finds and
+   * reads them, because a refresh between the two steps of a locator would detach some.
+   */
   private static Object tables(Tab tab) {
     return Objects.requireNonNull(
-        tab.find("main tr, #tiles li")
-            .evaluateAll(
+        tab.page()
+            .evaluate(
                 """
-                rows => rows.map(row => [row.closest('section[id]').id,
+                [...document.querySelectorAll('main tr, #tiles li')].map(row => [row.closest('section[id]').id,
                   ...[...row.children].map(cell => cell.textContent)].join('|')).join('\\n')
                 """));
   }

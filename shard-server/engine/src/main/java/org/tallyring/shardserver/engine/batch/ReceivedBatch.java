@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.batch;
 
 import com.google.common.primitives.Bytes;
+import com.google.common.primitives.UnsignedInts;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -83,6 +84,16 @@ public record ReceivedBatch(
         ? this
         : wellFormed(
             bytes.concat(RecordBatch.newBuilder().setSequence(other).build().toByteString()));
+  }
+
+  /** The same batch after a wait, which adds to its age. A batch without an age gets none. */
+  public ReceivedBatch olderBy(long millis) {
+    if (ageMillis == 0 || millis == 0) {
+      return this;
+    }
+    int age = UnsignedInts.saturatedCast(Integer.toUnsignedLong(ageMillis) + millis);
+    return wellFormed(
+        bytes.concat(RecordBatch.newBuilder().setAgeMillis(age).build().toByteString()));
   }
 
   private static ReceivedBatch wellFormed(ByteString bytes) {
