@@ -11,7 +11,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
 
@@ -43,7 +42,7 @@ record Settling(Console console, ServerConnection connection) {
     return status.getProblemsList().stream()
         .filter(each -> each.getSeverity().equals("critical") || UNSETTLED.contains(each.getCode()))
         .findFirst()
-        .map(each -> "%s (%s)".formatted(TerminalText.of(each.getMessage()), each.getCode()))
+        .map(StatusCommand::describe)
         .or(() ->
             status.hasStoredReplicas()
                 ? Optional.empty()

@@ -67,6 +67,12 @@ public final class StatusCommand extends ReportCommand {
     exitCode = status.getVerdict().equals("healthy") ? ExitCode.DONE : ExitCode.FAILED;
   }
 
+  static String describe(StatusProblem problem) {
+    String nodes =
+        problem.getNodesCount() == 0 ? "" : String.join(", ", problem.getNodesList()) + ": ";
+    return "%s%s (%s)".formatted(nodes, TerminalText.of(problem.getMessage()), problem.getCode());
+  }
+
   private static Listing problems(GetStatusResponse status) {
     Listing problems = new Listing("problems", "severity", "code", "nodes", "message", "remedy");
     for (StatusProblem problem : status.getProblemsList()) {
@@ -88,11 +94,7 @@ public final class StatusCommand extends ReportCommand {
       out.println();
     }
     for (StatusProblem problem : status.getProblemsList()) {
-      String nodes =
-          problem.getNodesCount() == 0 ? "" : String.join(", ", problem.getNodesList()) + ": ";
-      out.printf(
-          "%-9s %s%s (%s)%n",
-          problem.getSeverity(), nodes, TerminalText.of(problem.getMessage()), problem.getCode());
+      out.printf("%-9s %s%n", problem.getSeverity(), describe(problem));
       out.printf("%-9s %s%n", "", problem.getRemedy());
     }
     if (status.getReportedBy().isEmpty()) {

@@ -46,7 +46,7 @@ final class RoleSettings {
         config.quorumTls());
   }
 
-  static BookieSettings of(BookieConfig config, String listen) {
+  static BookieSettings of(BookieConfig config, String listen, String shardId) {
     return new BookieSettings(
         config.id(),
         config.dataDir(),
@@ -57,7 +57,8 @@ final class RoleSettings {
         true,
         true,
         config.zone(),
-        config.reserveBytes());
+        config.reserveBytes(),
+        shardId);
   }
 
   static ShardSettings of(

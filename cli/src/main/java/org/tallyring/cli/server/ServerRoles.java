@@ -173,7 +173,7 @@ public final class ServerRoles implements Roles {
               new Node(
                   servers,
                   voter,
-                  RoleSettings.of(bookie, bookieListen),
+                  RoleSettings.of(bookie, bookieListen, shard.id()),
                   RoleSettings.of(
                       shard,
                       shardListen,
@@ -272,7 +272,7 @@ public final class ServerRoles implements Roles {
         Duration.ZERO,
         () -> {
           StorageTlsSetup.ofClients(config.tls());
-          servers.startBookie(RoleSettings.of(config, listen));
+          servers.startBookie(RoleSettings.of(config, listen, /* shardId= */ ""));
           serveMetrics(servers, config.metricsHost(), config.metricsPort());
           printReady("bookie " + config.id(), config.host(), config.port());
           return servers;

@@ -126,9 +126,8 @@ public final class ErrorAdvice {
       case ERROR_REASON_METRIC_NOT_FOUND ->
           "list metrics with `tally namespace describe`, or create one with `tally"
               + " metric create`";
-      case ERROR_REASON_NAMESPACE_EXISTS ->
-          "show it with `tally namespace describe`, or add metrics with `tally metric create`";
-      case ERROR_REASON_METRIC_EXISTS -> "show it with `tally namespace describe`";
+      case ERROR_REASON_NAMESPACE_EXISTS, ERROR_REASON_METRIC_EXISTS ->
+          "show it with `tally namespace describe`";
       case ERROR_REASON_SNAPSHOT_NOT_FOUND -> "list snapshots with `tally snapshot list`";
       case ERROR_REASON_SNAPSHOT_EXISTS ->
           "see `tally snapshot list`; delete it first, or choose another name";

@@ -195,7 +195,7 @@ public final class ServerConnection implements AutoCloseable {
   public <S extends AbstractBlockingStub<S>, T> T callWithin(
       Duration limit, S stub, Function<S, T> rpc, Consumer<ConnectorException> onWaiting) {
     long deadline = System.nanoTime() + limit.toNanos();
-    boolean notified = false;
+    ConnectorException previous = null;
     while (true) {
       Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
       Optional<String> token = credentials.token();
@@ -214,13 +214,14 @@ public final class ServerConnection implements AutoCloseable {
       } catch (ConnectorException unreachable) {
         failure = unreachable;
       }
-      if (!notified) {
-        notified = true;
+      if (previous == null) {
         onWaiting.accept(failure);
       }
       if (System.nanoTime() - deadline >= 0) {
-        throw failure;
+        // The limit may have cut the last attempt short, which then reports only a timeout.
+        throw previous == null ? failure : previous;
       }
+      previous = failure;
       pause(RETRY_DELAY);
     }
   }

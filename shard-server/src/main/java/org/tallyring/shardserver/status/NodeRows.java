@@ -96,9 +96,11 @@ final class NodeRows {
     NodeStatus.Builder row = row(seen.nodeOf(bookie), BOOKIE);
     DiskSpace disk = seen.disks().get(bookie.getId());
     if (!row.getRolesList().contains(SHARD)) {
+      // A node's bookie starts before its shard, and stops after it.
+      String running = bookie.getShardId().isEmpty() ? UP : UNREACHABLE;
       row.setAddress(bookie.getAddress())
           .setZone(bookie.getZone())
-          .setState(bookie.getState() == BookieState.BOOKIE_STATE_GONE ? DOWN : UP);
+          .setState(bookie.getState() == BookieState.BOOKIE_STATE_GONE ? DOWN : running);
     }
     if (disk != null) {
       row.setDiskFreeBytes(disk.freeBytes()).setDiskTotalBytes(disk.totalBytes());

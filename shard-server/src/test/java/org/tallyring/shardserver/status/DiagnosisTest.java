@@ -242,6 +242,19 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aNodeIsNotUpWhileOnlyItsBookieRuns() {
+    bookies.add(Bookie.newBuilder().setId("e").setState(BookieState.BOOKIE_STATE_WRITABLE));
+    disks.put("e", new DiskSpace(11L << 30, 100L << 30));
+    assertThat(status().getVerdict()).isEqualTo("healthy");
+
+    bookies.getLast().setShardId("e");
+
+    assertThat(status().getProblemsList())
+        .extracting(StatusProblem::getCode)
+        .containsExactly("NODE_UNREACHABLE");
+  }
+
+  @Test
   void replicasAreBeingAddedUntilTheCountReachesTheTarget() {
     members.get(0).getStoredReplicasBuilder().setPendingBytes(1);
     assertStatus("healthy", "abcd", "ADDING_REPLICAS[]");

@@ -58,7 +58,8 @@ public final class LocalBookies implements AutoCloseable {
                 copying,
                 true,
                 zone,
-                reserveBytes));
+                reserveBytes,
+                ""));
     bookies.add(bookie);
     return bookie;
   }

@@ -57,7 +57,7 @@ public enum Problem {
       "Start the missing bookies. For damaged history, run `tally repair`. If the data is gone, restore a backup"),
   UNDER_REPLICATED(
       Severity.WARNING,
-      "Start or replace the missing nodes, then wait with `tally bookies --wait 1h`"),
+      "Start or replace the missing nodes, then wait with `tally status --wait 1h`"),
   STORAGE_UNKNOWN(Severity.WARNING, "Check ZooKeeper, and read the log of this shard"),
   CLOCK_SKEW(Severity.WARNING, "Synchronize its clock with NTP"),
   CLOCK_STEPPED_BACK(

@@ -32,6 +32,7 @@ final class BookieConfigurationKeys {
     conf.setProperty("lostBookieRecoveryDelay", 60);
     conf.setProperty("ensemblePlacementPolicy", ZonePlacement.class.getName());
     BookieZone.configure(conf, settings.zone());
+    conf.setProperty(BookieSettings.SHARD_PROPERTY, settings.shardId());
     BookKeeperClient.configureConnections(conf);
     return conf;
   }

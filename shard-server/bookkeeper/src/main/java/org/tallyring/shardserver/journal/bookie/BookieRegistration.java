@@ -29,6 +29,7 @@ final class BookieRegistration extends ZKRegistrationManager {
 
   private final ZooKeeper zooKeeper;
   private final String host;
+  private final String shardId;
   private volatile Map<String, String> disk = Map.of();
 
   /** Null until registered. */
@@ -38,6 +39,7 @@ final class BookieRegistration extends ZKRegistrationManager {
     super(conf, zooKeeper);
     this.zooKeeper = zooKeeper;
     this.host = host;
+    shardId = conf.getString(BookieSettings.SHARD_PROPERTY, "");
   }
 
   @Override
@@ -46,6 +48,7 @@ final class BookieRegistration extends ZKRegistrationManager {
     info.getEndpoints().forEach(endpoint -> endpoint.setHost(host));
     Map<String, String> properties = new HashMap<>(info.getProperties());
     properties.putAll(disk);
+    properties.put(BookieSettings.SHARD_PROPERTY, shardId);
     BookieServiceInfo advertised = new BookieServiceInfo(properties, info.getEndpoints());
     try {
       super.registerBookie(id, readOnly, advertised);

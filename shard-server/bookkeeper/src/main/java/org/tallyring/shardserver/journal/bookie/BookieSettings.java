@@ -28,6 +28,7 @@ import org.tallyring.shardserver.journal.placement.BookieZone;
  * @param zone its failure zone, such as a rack; replicas are spread over zones. May be empty
  * @param reserveBytes the free space that increments cannot use, or {@link
  *     DiskSpace#AUTOMATIC_RESERVE}
+ * @param shardId the shard of its node; empty unless it is part of one
  */
 public record BookieSettings(
     String id,
@@ -39,7 +40,11 @@ public record BookieSettings(
     boolean autoRecovery,
     boolean replaceStaleRegistration,
     String zone,
-    long reserveBytes) {
+    long reserveBytes,
+    String shardId) {
+
+  /** The key of {@link #shardId} in the bookie's configuration and registration. */
+  public static final String SHARD_PROPERTY = "tallyring.shard";
 
   /** The id of a standalone's bookie. */
   public static final String EMBEDDED_ID = "local";
@@ -69,6 +74,7 @@ public record BookieSettings(
         false,
         true,
         BookieZone.NONE,
-        reserveBytes);
+        reserveBytes,
+        "");
   }
 }

@@ -35,6 +35,7 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.disk.DiskSpace;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.ReplicaFindings;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.transport.DiskQueries;
@@ -165,7 +166,8 @@ final class BookKeeperBookies implements RegisteredBookies {
     for (BookieServiceInfo.Endpoint endpoint : info.getEndpoints()) {
       row.setAddress(endpoint.getHost() + ":" + endpoint.getPort());
     }
-    return row.setZone(BookieZone.of(info));
+    return row.setZone(BookieZone.of(info))
+        .setShardId(info.getProperties().getOrDefault(BookieSettings.SHARD_PROPERTY, ""));
   }
 
   @Override

@@ -88,7 +88,8 @@ final class BookieDirectoryTest {
             false,
             true,
             BookieZone.NONE,
-            AUTOMATIC_RESERVE));
+            AUTOMATIC_RESERVE,
+            ""));
   }
 
   @Test

@@ -184,7 +184,8 @@ final class JournalBookieTest {
                     true,
                     true,
                     BookieZone.NONE,
-                    AUTOMATIC_RESERVE))) {
+                    AUTOMATIC_RESERVE,
+                    ""))) {
       Awaitility.await().until(() -> zooKeeper.hasEphemeral(RECOVERY, Set.of()));
       Set<Long> expired = zooKeeper.expireAllSessions();
 
@@ -227,7 +228,8 @@ final class JournalBookieTest {
               false,
               true,
               BookieZone.NONE,
-              AUTOMATIC_RESERVE);
+              AUTOMATIC_RESERVE,
+              "");
 
       assertThatThrownBy(() -> JournalBookie.start(renamed))
           .isInstanceOf(IllegalStateException.class)
