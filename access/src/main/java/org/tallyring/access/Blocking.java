@@ -136,11 +136,9 @@ public final class Blocking {
     return future.isDone();
   }
 
-  /** Returns the first of some futures that completes in any way. */
-  @CanIgnoreReturnValue
-  public static <F extends CompletableFuture<?>> F awaitAny(List<F> futures) {
+  /** Waits until one of some futures completes in any way. */
+  public static void awaitAny(List<? extends CompletableFuture<?>> futures) {
     waitFor(CompletableFuture.anyOf(futures.toArray(CompletableFuture<?>[]::new)), Long.MAX_VALUE);
-    return futures.stream().filter(CompletableFuture::isDone).findFirst().orElseThrow();
   }
 
   public static void sleep(Duration duration) {

@@ -1,5 +1,6 @@
 package org.tallyring.aggregator.collect;
 
+import com.google.common.collect.Iterables;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +39,9 @@ public final class StatusCall {
     }
     GetStatusResponse status = null;
     while (!pending.isEmpty() && !isConclusive(status)) {
-      CompletableFuture<GetStatusResponse> done = Blocking.awaitAny(pending);
-      pending.removeIf(each -> each == done);
+      Blocking.awaitAny(pending);
+      CompletableFuture<GetStatusResponse> done =
+          pending.remove(Iterables.indexOf(pending, CompletableFuture::isDone));
       status = done.isCompletedExceptionally() ? status : done.resultNow();
     }
     return status == null ? withoutShards(cluster, addresses) : status;

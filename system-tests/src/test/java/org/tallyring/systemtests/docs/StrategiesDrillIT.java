@@ -12,7 +12,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
 /** Runs a standalone through windows, strategies, a crash and a restore, and checks the output. */
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.SOAK)
 final class StrategiesDrillIT {
 
   @RegisterExtension static final Processes processes = new Processes();
