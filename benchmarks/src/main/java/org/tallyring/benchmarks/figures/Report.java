@@ -41,7 +41,7 @@ final class Report {
   String markdown() {
     StringBuilder table = new StringBuilder("| Call |");
     for (Server server : Server.values()) {
-      table.append(" ").append(server.title).append(", calls/s | p99 |");
+      table.append(" %1$s, calls/s | %1$s, p99 |".formatted(server.title));
     }
     table.append("\n|---|").append("--:|--:|".repeat(Server.values().length));
     double spread = 1;
