@@ -19,7 +19,7 @@ final class ReportTest {
 
     assertThat(report.markdown().lines())
         .startsWith(
-            "| Call | Standalone, calls/s | p99 | Redis, calls/s | p99 | Three nodes, calls/s | p99 |",
+            "| Call | Standalone, calls/s | Standalone, p99 | Redis, calls/s | Redis, p99 | Three nodes, calls/s | Three nodes, p99 |",
             "|---|--:|--:|--:|--:|--:|--:|",
             "| Write 1 increment | 1,200,000 | 0.65 ms | 12,000 | 12 ms | 200 | 1,200 ms |")
         .endsWith("The runs of one rate differ by a factor of up to 9.0.");

@@ -29,11 +29,17 @@ final class BenchIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  private static JsonNode bench(int rate, String... options) throws IOException {
+  private static JsonNode bench(int rate, int seconds, String... options) throws IOException {
     // A new server with TLS takes seconds to acknowledge its first batches.
     List<String> arguments =
         new ArrayList<>(
-            List.of("bench", "--seconds", "2", "--warm-up", "4", "--rate", Integer.toString(rate)));
+            List.of(
+                "bench",
+                "--seconds=" + seconds,
+                "--warm-up",
+                "4",
+                "--rate",
+                Integer.toString(rate)));
     arguments.addAll(List.of("--keys", "1000", "--verify", "--output", "json"));
     arguments.addAll(List.of(options));
     TallyProcess bench = processes.start("bench", JVM, arguments);
@@ -58,6 +64,8 @@ final class BenchIT {
     JsonNode json =
         bench(
             20_000,
+            // The measurement starts after a scrape over TLS, which can take seconds.
+            8,
             "--secure",
             "--data",
             data.toString(),
@@ -99,6 +107,7 @@ final class BenchIT {
     return bench(
         // A low rate: each increment is a separate call, and the machine may be busy.
         200,
+        2,
         "--server",
         cluster.address(),
         "--unary",
