@@ -2,7 +2,10 @@ package org.tallyring.shardserver.simulation;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -20,6 +23,7 @@ public final class BackgroundSimulation implements BeforeAllCallback, AfterAllCa
   private final Port bookies = new Port(new SimulatedProcess(timeline, "bookies"));
   private final Map<String, InMemoryCluster> clusters = new ConcurrentHashMap<>();
   private final Map<String, SimulatedZooKeeper> servers = new ConcurrentHashMap<>();
+  private final Queue<Runnable> betweenSteps = new ConcurrentLinkedQueue<>();
   private final Thread thread = new Thread(this::run, "simulation");
   private volatile long horizon = Long.MAX_VALUE;
 
@@ -35,10 +39,19 @@ public final class BackgroundSimulation implements BeforeAllCallback, AfterAllCa
         .connect(new SimulatedProcess(timeline, "client"));
   }
 
-  /** Expires the session of a connection, which then reconnects. */
+  /**
+   * Expires the session of a connection, which then reconnects. On another thread than the
+   * simulation's, the reconnect could send an old view after a newer one.
+   */
   public void endSession(Coordination coordination) {
-    ((SimulatedCoordination) coordination).expire();
-    ((SimulatedCoordination) coordination).tick();
+    SimulatedCoordination connection = (SimulatedCoordination) coordination;
+    CompletableFuture.runAsync(
+            () -> {
+              connection.expire();
+              connection.tick();
+            },
+            betweenSteps::add)
+        .join();
   }
 
   /**
@@ -57,7 +70,10 @@ public final class BackgroundSimulation implements BeforeAllCallback, AfterAllCa
 
   private void run() {
     while (!thread.isInterrupted()) {
-      if (!timeline.step(horizon)) {
+      Runnable task = betweenSteps.poll();
+      if (task != null) {
+        task.run();
+      } else if (!timeline.step(horizon)) {
         LockSupport.parkNanos(100_000);
       }
     }
