@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Holds the authorization of one call. A long-lived call is checked again when the callers change
  * or its credential expires, so that it cannot outlive a revoked token. Thread-safe.
  */
-final class AuthorizationContext {
+public final class AuthorizationContext {
 
   private final Authenticator authenticator;
   private final RequiredPermission permission;
@@ -28,7 +28,7 @@ final class AuthorizationContext {
    * @param connection the TLS session; null for a plaintext connection
    * @throws StatusRuntimeException if that fails
    */
-  AuthorizationContext(
+  public AuthorizationContext(
       Authenticator authenticator,
       RequiredPermission permission,
       @Nullable String authorization,
@@ -41,7 +41,7 @@ final class AuthorizationContext {
     caller = authenticator.identify(authorization, connection);
   }
 
-  Caller caller() {
+  public Caller caller() {
     return caller;
   }
 
@@ -50,7 +50,7 @@ final class AuthorizationContext {
    *
    * @throws StatusRuntimeException if the caller is no longer authorized
    */
-  void renew() {
+  public void renew() {
     long changes = authenticator.changes();
     if (changes != seenChanges || !authenticator.isUnexpired(caller)) {
       caller = authenticator.identify(authorization, connection);
@@ -71,7 +71,7 @@ final class AuthorizationContext {
    * @param revoked must not block; may be called more than once
    * @return stops the checks; run it when the call ends
    */
-  Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
+  public Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
     return authenticator.afterEachReload(() -> {
       try {
         renew();
@@ -82,7 +82,7 @@ final class AuthorizationContext {
   }
 
   /** Checks a permission that does not depend on a namespace. */
-  void requireCluster() {
+  public void requireCluster() {
     if (!permission.dependsOnNamespace()) {
       permission.require(caller, Grant.EVERYWHERE);
     }
@@ -93,7 +93,7 @@ final class AuthorizationContext {
    *
    * @throws StatusRuntimeException if the caller lacks the role there
    */
-  void require(String namespace) {
+  public void require(String namespace) {
     if (!namespace.equals(permitted)) {
       permission.require(caller, namespace);
       permitted = namespace;

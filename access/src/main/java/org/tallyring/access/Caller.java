@@ -16,7 +16,7 @@ public record Caller(String name, List<Grant> grants, Instant until) {
       new Caller("anybody", List.of(new Grant(Role.PEER, Grant.EVERYWHERE)), Instant.MAX);
 
   /** The caller of a request without a valid credential. */
-  static final Caller NOBODY = new Caller("", List.of(), Instant.MAX);
+  public static final Caller NOBODY = new Caller("", List.of(), Instant.MAX);
 
   public Caller {
     grants = List.copyOf(grants);

@@ -26,7 +26,7 @@ public final class InFlightCalls {
    *
    * @throws StatusRuntimeException RESOURCE_EXHAUSTED if the limit is reached
    */
-  void begin() {
+  public void begin() {
     if (open.incrementAndGet() > limit) {
       open.decrementAndGet();
       rejected.increment();
@@ -41,7 +41,7 @@ public final class InFlightCalls {
   }
 
   /** Releases the slot of a finished call. */
-  void end() {
+  public void end() {
     open.decrementAndGet();
   }
 

@@ -85,7 +85,7 @@ public final class ShardCalls {
     });
   }
 
-  boolean isInProcess(String address) {
+  public boolean isInProcess(String address) {
     return inProcessShards.containsKey(address);
   }
 
@@ -99,13 +99,13 @@ public final class ShardCalls {
   }
 
   /** As {@link #ownAddress}, but null while that shard has lost ZooKeeper. */
-  @Nullable String currentOwnAddress() {
+  public @Nullable String currentOwnAddress() {
     String own = ownAddress();
     return own != null && requireNonNull(inProcessShards.get(own)).hasSession() ? own : null;
   }
 
   /** The address of a live shard in another process, chosen round-robin; null if there is none. */
-  @Nullable String remoteAddress() {
+  public @Nullable String remoteAddress() {
     return Iterables.find(rotatedAddresses(), address -> !isInProcess(address), null);
   }
 

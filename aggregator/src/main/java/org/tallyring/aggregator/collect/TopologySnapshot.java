@@ -39,7 +39,7 @@ public record TopologySnapshot(
   }
 
   /** Returns the owners of the ranges that differ from an earlier topology. */
-  Set<String> ownersChangedSince(TopologySnapshot earlier) {
+  public Set<String> ownersChangedSince(TopologySnapshot earlier) {
     List<RangeOwnership> before = earlier.topology.getRangesList();
     return topology.getRangesList().stream()
         .filter(range ->
@@ -79,7 +79,7 @@ public record TopologySnapshot(
     return ownerAddress(new RangeTable(rangeCount()).rangeOf(new KeyHash(namespace).hash(key)));
   }
 
-  @Nullable String ownerAddress(int rangeId) {
+  public @Nullable String ownerAddress(int rangeId) {
     return rangeId < topology.getRangesCount()
         ? addresses.get(topology.getRanges(rangeId).getOwner())
         : null;
