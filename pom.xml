@@ -16,8 +16,7 @@
     <module>testkit</module>
     <module>proto</module>
     <module>proto/topology</module>
-    <module>transport</module>
-    <module>filesystem</module>
+    <module>rpc/transport</module>
     <module>overload</module>
     <module>access</module>
     <module>query</module>
@@ -325,11 +324,6 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-overload</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-filesystem</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

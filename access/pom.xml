@@ -29,10 +29,6 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-filesystem</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-overload</artifactId>
     </dependency>
     <dependency>

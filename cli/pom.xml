@@ -22,10 +22,6 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-filesystem</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-node</artifactId>
     </dependency>
     <dependency>

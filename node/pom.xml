@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-filesystem</artifactId>
+      <artifactId>tallyring-transport</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

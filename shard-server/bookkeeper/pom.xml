@@ -26,10 +26,6 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-filesystem</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-shard-server</artifactId>
     </dependency>
     <dependency>

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
+import org.tallyring.transport.file.DurableFiles;
 
 /** A directory with the data of one cluster on this machine, locked while this process uses it. */
 public record DataDirectory(Path root, DirectoryLock lock) implements AutoCloseable {

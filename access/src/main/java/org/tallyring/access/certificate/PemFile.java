@@ -16,7 +16,7 @@ import org.bouncycastle.openssl.jcajce.JcaMiscPEMGenerator;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.util.io.pem.PemObjectGenerator;
 import org.bouncycastle.util.io.pem.PemWriter;
-import org.tallyring.filesystem.DurableFiles;
+import org.tallyring.transport.file.DurableFiles;
 
 /** Reads certificates and keys in PEM, and writes them atomically. */
 final class PemFile {

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 import org.tallyring.cli.snapshot.SnapshotClient;
 import org.tallyring.cli.snapshot.SnapshotFile;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.proto.internal.v1.WebhookSecrets;
 import org.tallyring.storage.DirectoryStore;
 import org.tallyring.topology.name.NameRules;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Reads and writes a full backup: one snapshot file per namespace, and a manifest that lists them.

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.filesystem.DurableFiles;
+import org.tallyring.transport.file.DurableFiles;
 
 /** Writes the configuration files of a new cluster, and the instructions for starting it. */
 final class ClusterFiles {

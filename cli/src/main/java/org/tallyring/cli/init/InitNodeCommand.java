@@ -18,7 +18,7 @@ import org.tallyring.cli.option.ConsoleCommand;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.filesystem.DurableFiles;
+import org.tallyring.transport.file.DurableFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

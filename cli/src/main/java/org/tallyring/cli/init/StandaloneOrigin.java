@@ -8,9 +8,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.apache.commons.io.file.PathUtils;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.node.DataDirectory;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * The standalone whose data a new cluster takes over. Its bookie continues in place, on the first

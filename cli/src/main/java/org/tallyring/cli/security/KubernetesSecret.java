@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Stores the files of a directory in a Kubernetes secret, using the pod's service account. It makes

@@ -20,8 +20,8 @@ import org.tallyring.access.Grant;
 import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.transport.credential.CertificateFiles;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * The directory with a cluster's security files: a CA, one certificate for all servers, the callers

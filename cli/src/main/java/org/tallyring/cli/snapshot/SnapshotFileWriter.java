@@ -11,9 +11,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.proto.internal.v1.PortableBlock;
 import org.tallyring.proto.internal.v1.PortableEnd;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Writes a snapshot file atomically, by writing a temporary file and renaming it. Not thread-safe.

@@ -36,8 +36,8 @@ import org.apache.zookeeper.util.ServiceUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.coordination.curator.ServerProbe;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Runs one server of a ZooKeeper ensemble in this JVM. It serves clients while it is part of a

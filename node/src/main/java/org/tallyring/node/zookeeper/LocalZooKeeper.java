@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
-import org.tallyring.filesystem.DurableFiles;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Runs a single ZooKeeper server in this JVM, for one machine or for evaluation. A cluster that

@@ -12,8 +12,8 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.persistence.Util;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.loop.LoggingScheduler;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Purges a ZooKeeper server's old snapshots and transaction logs. ZooKeeper's own {@code

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import org.tallyring.filesystem.DurableFiles;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Copies the data of a stopped ZooKeeper server, so that an ensemble can continue from it. Every

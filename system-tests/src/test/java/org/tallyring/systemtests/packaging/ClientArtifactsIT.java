@@ -329,7 +329,7 @@ final class ClientArtifactsIT {
   @CsvSource({
     "proto, tallyring-proto",
     "proto/topology, tallyring-topology",
-    "transport, tallyring-transport",
+    "rpc/transport, tallyring-transport",
     "client, tallyring-client",
     "connectors/kafka, tallyring-kafka",
     "integrations/client-shaded, tallyring-client-shaded",

@@ -177,7 +177,7 @@ final class ShopProject {
             where, Path.of(System.getProperty("tally.maven.repository")), VERSION);
     repository.install("tallyring-parent", root.resolve("pom.xml"));
     repository.install("tallyring-bom", root.resolve("integrations/bom/pom.xml"));
-    for (String module : List.of("proto", "proto/topology", "transport", "client")) {
+    for (String module : List.of("proto", "proto/topology", "rpc/transport", "client")) {
       Path directory = root.resolve(module);
       repository.install(
           "tallyring-" + directory.getFileName(),

@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.disk.DiskSpace;
+import org.tallyring.transport.file.DurableFiles;
 
 /**
  * Runs a BookKeeper bookie, which stores journal replicas, in this process with a small-footprint

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.filesystem.DurableFiles;
 import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -28,6 +27,7 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.testkit.Tier;
+import org.tallyring.transport.file.DurableFiles;
 
 /** Tests bookies whose data directories were moved, copied, mixed up or emptied. */
 @Tag(Tier.EXTENDED)

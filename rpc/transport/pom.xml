@@ -8,11 +8,12 @@
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
     <version>0.11.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>tallyring-transport</artifactId>
   <name>Tallyring: transport</name>
-  <description>What the client and the servers share around gRPC: channels, credentials, rounds of reads and timers.</description>
+  <description>What clients and servers share: gRPC channels, credentials, rounds of reads, timers and durable file writes.</description>
 
   <dependencies>
     <dependency>

@@ -1,4 +1,4 @@
-package org.tallyring.filesystem;
+package org.tallyring.transport.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;

@@ -1,4 +1,4 @@
-package org.tallyring.filesystem;
+package org.tallyring.transport.file;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,5 +1,5 @@
 /** Writes local files durably. */
 @NullMarked
-package org.tallyring.filesystem;
+package org.tallyring.transport.file;
 
 import org.jspecify.annotations.NullMarked;
