@@ -17,8 +17,7 @@
     <module>proto</module>
     <module>proto/topology</module>
     <module>rpc/transport</module>
-    <module>overload</module>
-    <module>access</module>
+    <module>rpc/server</module>
     <module>query</module>
     <module>shard-server/engine</module>
     <module>shard-server/core</module>
@@ -323,11 +322,6 @@
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-overload</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.tallyring</groupId>
         <artifactId>tallyring-transport</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -338,7 +332,7 @@
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-access</artifactId>
+        <artifactId>tallyring-rpc-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -22,7 +22,7 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-overload</artifactId>
+      <artifactId>tallyring-rpc-server</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

@@ -34,11 +34,7 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-overload</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-access</artifactId>
+      <artifactId>tallyring-rpc-server</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

@@ -69,7 +69,7 @@ final class ArchitectureTest {
         .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..", "io.grpc..")
         .orShould()
         .accessTargetWhere(AMBIENT_STATE)
-        .check(new ClassFileImporter().importUrls(MainClasses.in("overload")));
+        .check(new ClassFileImporter().importUrls(MainClasses.in("rpc.overload")));
   }
 
   @Test

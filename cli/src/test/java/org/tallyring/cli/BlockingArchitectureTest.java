@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.tallyring.access.Blocking;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.testkit.MainClasses;
 
 /**
@@ -24,9 +24,7 @@ final class BlockingArchitectureTest {
 
   private static final List<JavaCodeUnit> METHODS =
       new ClassFileImporter()
-              .importUrls(
-                  MainClasses.in("access", "aggregator", "overload", "shardserver", "transport"))
-              .stream()
+          .importUrls(MainClasses.in("aggregator", "rpc", "shardserver", "transport")).stream()
               // The stores on BookKeeper and ZooKeeper have threads of their own.
               .filter(type -> !type.getPackageName().matches(".*\\.(journal|curator)\\b.*"))
               // A JWT with an unknown key waits up to 200 ms for the issuer's keys.
@@ -45,7 +43,7 @@ final class BlockingArchitectureTest {
               "\\.(Queries|RankRounds|RankLookup|OpenWindowPlan|QueryWatches)[.$]",
               "\\.(ForwardedCounterService|TopKService|QueryResource|EventsResource)[.$]",
               "\\.(GrpcExchange|RestExchange|GrpcCall|Call|Gate)[.$]",
-              "\\.tallyring\\.(overload|transport\\.(call|round))\\."));
+              "\\.tallyring\\.(rpc\\.overload|transport\\.(call|round))\\."));
 
   private static final Pattern COLD =
       Pattern.compile(

@@ -18,8 +18,7 @@ import org.tallyring.testkit.MainClasses;
 final class DurableWritesArchitectureTest {
 
   private static final JavaClasses CLASSES =
-      new ClassFileImporter()
-          .importUrls(MainClasses.in("access", "cli", "export", "node", "storage"));
+      new ClassFileImporter().importUrls(MainClasses.in("cli", "export", "node", "rpc", "storage"));
 
   @Test
   void onlyDurableFilesRenames() {

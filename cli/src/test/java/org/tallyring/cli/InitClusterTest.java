@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tallyring.access.ServerLimits;
 import org.tallyring.cli.config.AggregatorRoleConfig;
 import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.SecurityConfig;
@@ -23,6 +22,7 @@ import org.tallyring.cli.config.ZooKeeperConfig;
 import org.tallyring.connection.HostPort;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.node.DataDirectory;
+import org.tallyring.rpc.overload.ServerLimits;
 
 final class InitClusterTest {
 

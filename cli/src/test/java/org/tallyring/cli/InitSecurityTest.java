@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.access.AuthSettings;
-import org.tallyring.access.Authenticator;
-import org.tallyring.access.CallerFile;
-import org.tallyring.access.Grant;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.rpc.authentication.AuthSettings;
+import org.tallyring.rpc.authentication.Authenticator;
+import org.tallyring.rpc.authentication.CallerFile;
+import org.tallyring.rpc.authorization.Grant;
 
 final class InitSecurityTest {
 

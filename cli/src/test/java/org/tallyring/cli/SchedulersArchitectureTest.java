@@ -28,9 +28,7 @@ final class SchedulersArchitectureTest {
             "the JDK's schedulers end a periodic task at its first failure. Use LoggingScheduler")
         .check(
             new ClassFileImporter()
-                .importUrls(
-                    MainClasses.in(
-                        "access", "aggregator", "cli", "export", "kafka", "node", "overload")));
+                .importUrls(MainClasses.in("aggregator", "cli", "export", "kafka", "node", "rpc")));
   }
 
   /**
@@ -43,14 +41,13 @@ final class SchedulersArchitectureTest {
         new ClassFileImporter()
             .importUrls(
                 MainClasses.in(
-                    "access",
                     "aggregator",
                     "cli",
                     "client",
                     "mapping",
                     "node",
-                    "overload",
                     "query",
+                    "rpc",
                     "shardserver",
                     "topology"));
 

@@ -31,7 +31,7 @@ import org.tallyring.node.zookeeper.EnsembleZooKeeper;
 import org.tallyring.node.zookeeper.LocalZooKeeper;
 import org.tallyring.node.zookeeper.ZooKeeperSeed;
 import org.tallyring.node.zookeeper.ZooKeeperSettings;
-import org.tallyring.overload.AdmissionControl;
+import org.tallyring.rpc.overload.AdmissionControl;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.curator.ChrootCreation;

@@ -3,7 +3,7 @@ package org.tallyring.node;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
-import org.tallyring.access.ServerSecurity;
+import org.tallyring.rpc.authentication.ServerSecurity;
 
 /**
  * Configures a {@link StandaloneCluster}.

@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
 import org.tallyring.proto.v1.StatusProblem;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Gets the status from the first shard that has a ZooKeeper quorum, or else from any shard. It

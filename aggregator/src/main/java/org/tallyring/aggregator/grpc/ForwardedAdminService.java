@@ -1,6 +1,6 @@
 package org.tallyring.aggregator.grpc;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -15,9 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
-import org.tallyring.access.Call;
-import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -29,6 +26,9 @@ import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
+import org.tallyring.rpc.call.Blocking;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.MethodTable;
 
 /**
  * Forwards the admin calls of gRPC clients and REST routes to any live shard. Its methods block,

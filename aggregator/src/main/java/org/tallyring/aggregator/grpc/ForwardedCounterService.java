@@ -4,8 +4,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Call;
-import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.RecordCalls;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -21,6 +19,8 @@ import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.MethodTable;
 
 /**
  * Forwards CounterService calls to a live shard. Any shard accepts any key, but a single-key call

@@ -2,7 +2,7 @@ package org.tallyring.aggregator.grpc;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
-import org.tallyring.access.Call;
+import org.tallyring.rpc.call.Call;
 
 /**
  * Tells a client for how long a response cannot change. HTTP's own {@code max-age} counts seconds,

@@ -2,13 +2,13 @@ package org.tallyring.aggregator.grpc;
 
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
-import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.rpc.call.MethodTable;
 
 /** Serves the QueryService RPCs. */
 public final class QueryService extends QueryServiceGrpc.QueryServiceImplBase {

@@ -4,8 +4,6 @@ import com.google.common.collect.Lists;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.Call;
-import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
@@ -30,6 +28,8 @@ import org.tallyring.proto.window.Selections;
 import org.tallyring.query.plan.QueryErrors;
 import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.MethodTable;
 
 /** Serves the TopKService RPCs by translating each into a query. */
 public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {

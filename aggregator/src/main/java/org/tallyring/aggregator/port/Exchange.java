@@ -17,10 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Call;
-import org.tallyring.access.Transport;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.Transport;
 import org.tallyring.transport.call.Tasks;
 import org.tallyring.transport.round.Scheduler;
 

@@ -27,15 +27,15 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Call;
-import org.tallyring.access.CallMemory;
-import org.tallyring.access.Gate;
-import org.tallyring.access.GrpcCall;
-import org.tallyring.access.GrpcTransport;
-import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.web.http.RestApi;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.CallMemory;
+import org.tallyring.rpc.call.Gate;
+import org.tallyring.rpc.call.GrpcCall;
+import org.tallyring.rpc.call.GrpcTransport;
+import org.tallyring.rpc.call.MethodTable;
 
 /**
  * The codec of one gRPC call, also in the framing of gRPC-Web, which the CLI uses. It reads only as

@@ -33,12 +33,12 @@ import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Blocking;
-import org.tallyring.access.Gate;
-import org.tallyring.access.MethodTable;
-import org.tallyring.access.ServerLimits;
 import org.tallyring.aggregator.web.http.RestApi;
-import org.tallyring.overload.AdmissionControl;
+import org.tallyring.rpc.call.Blocking;
+import org.tallyring.rpc.call.Gate;
+import org.tallyring.rpc.call.MethodTable;
+import org.tallyring.rpc.overload.AdmissionControl;
+import org.tallyring.rpc.overload.ServerLimits;
 import org.tallyring.transport.credential.CertificateFiles;
 
 /** Serves gRPC and REST on one port, over HTTP/1.1 and HTTP/2. Nothing blocks its event loops. */

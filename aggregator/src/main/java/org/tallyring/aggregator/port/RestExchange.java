@@ -19,8 +19,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Call;
-import org.tallyring.access.MethodPolicy.Lifetime;
 import org.tallyring.aggregator.web.http.ResponseStream;
 import org.tallyring.aggregator.web.http.RestApi;
 import org.tallyring.aggregator.web.http.RestCall;
@@ -28,6 +26,8 @@ import org.tallyring.aggregator.web.http.RestErrors;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.RestTransport;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.MethodPolicy.Lifetime;
 
 /** The codec of one HTTP request that is not gRPC. */
 final class RestExchange extends Exchange implements RestTransport, ResponseStream {

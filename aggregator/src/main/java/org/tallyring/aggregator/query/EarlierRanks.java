@@ -1,6 +1,6 @@
 package org.tallyring.aggregator.query;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.tallyring.access.Blocking;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.KeyRow;
@@ -31,6 +30,7 @@ import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.PeriodResult;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Finds the counts and ranks that the keys of a result had in the period that it is compared with.

@@ -1,10 +1,9 @@
 package org.tallyring.aggregator.query;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import org.tallyring.access.Blocking;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.PageCursor;
@@ -19,6 +18,7 @@ import org.tallyring.query.result.KeyRows;
 import org.tallyring.query.result.OmittedTies;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.ResultTree;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Finds the top keys of a query's whole time, and then reads those keys in each group of time.

@@ -1,10 +1,9 @@
 package org.tallyring.aggregator.query;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.tallyring.access.Blocking;
 import org.tallyring.aggregator.query.RankingPages.Page;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.ScanResponse;
@@ -14,6 +13,7 @@ import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.result.ResultTree;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Reads the rows of a query whose time is resolved, and those of the period that it is compared

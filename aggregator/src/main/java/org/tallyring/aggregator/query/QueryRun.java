@@ -1,6 +1,6 @@
 package org.tallyring.aggregator.query;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanRequest;
@@ -28,6 +27,7 @@ import org.tallyring.query.plan.TrendBaseline;
 import org.tallyring.query.plan.TrendPlanner;
 import org.tallyring.query.result.ResultTree;
 import org.tallyring.query.result.UsualSeries;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.topology.window.KeptBuckets;
 
 /**

@@ -1,6 +1,6 @@
 package org.tallyring.aggregator.query;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.tallyring.access.Blocking;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AttributedKey;
@@ -34,6 +33,7 @@ import org.tallyring.query.plan.TimedScan;
 import org.tallyring.query.result.PeriodResult;
 import org.tallyring.query.scan.Scan;
 import org.tallyring.query.scan.ScanLimits;
+import org.tallyring.rpc.call.Blocking;
 
 /** Runs the scans of one query, which its pages, ranks and comparisons are made of. */
 record QueryScans(

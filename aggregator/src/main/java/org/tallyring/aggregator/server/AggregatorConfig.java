@@ -4,8 +4,8 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
-import org.tallyring.access.ServerLimits;
-import org.tallyring.access.ServerSecurity;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.overload.ServerLimits;
 
 /**
  * The configuration of an aggregator.

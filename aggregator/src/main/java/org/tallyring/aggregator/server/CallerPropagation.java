@@ -7,9 +7,9 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import org.tallyring.access.Call;
-import org.tallyring.access.MethodPolicies;
-import org.tallyring.access.Role;
+import org.tallyring.rpc.authorization.Role;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.MethodPolicies;
 
 /**
  * Passes the original caller of an admin call to the shard for its audit log. Otherwise the shard

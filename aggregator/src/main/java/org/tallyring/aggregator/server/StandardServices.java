@@ -16,8 +16,8 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.access.Call;
-import org.tallyring.access.MethodTable;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.MethodTable;
 
 /** Serves health and reflection with the services of grpc-java, which expect its own server. */
 final class StandardServices {

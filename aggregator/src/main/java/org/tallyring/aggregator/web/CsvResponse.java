@@ -1,13 +1,12 @@
 package org.tallyring.aggregator.web;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.base.CharMatcher;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.tallyring.access.Call;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.web.http.ResponseStream;
 import org.tallyring.aggregator.web.http.RestResponse;
@@ -15,6 +14,7 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.CompleteRanking;
 import org.tallyring.query.text.ResultTable;
+import org.tallyring.rpc.call.Call;
 import org.tallyring.transport.call.Tasks;
 
 /** Writes the result of one query as CSV. */

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
-import org.tallyring.access.RequiredPermission;
 import org.tallyring.aggregator.web.http.Reply;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.Routes;
+import org.tallyring.rpc.authorization.RequiredPermission;
 
 /**
  * Serves the web UI from the jar. Its content security policy forbids inline code and requests to

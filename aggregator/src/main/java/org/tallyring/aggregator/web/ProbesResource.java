@@ -5,10 +5,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import org.tallyring.access.MethodPolicy;
-import org.tallyring.access.MethodPolicy.Lifetime;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Coverage;
@@ -18,6 +14,10 @@ import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.Routes;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.Role;
+import org.tallyring.rpc.call.MethodPolicy;
+import org.tallyring.rpc.call.MethodPolicy.Lifetime;
 
 /** The routes for supervisors, load balancers and Prometheus. */
 record ProbesResource(

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Call;
 import org.tallyring.aggregator.grpc.MaxAge;
 import org.tallyring.aggregator.query.CollectedResponses;
 import org.tallyring.aggregator.query.Queries;
@@ -26,6 +25,7 @@ import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.query.text.CompleteRanking;
 import org.tallyring.query.text.QueryForm;
+import org.tallyring.rpc.call.Call;
 
 /**
  * The REST routes for queries. Each maps to a {@link QueryForm}.

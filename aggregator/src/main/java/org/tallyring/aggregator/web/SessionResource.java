@@ -6,9 +6,6 @@ import io.netty.handler.codec.http.cookie.CookieHeaderNames;
 import io.netty.handler.codec.http.cookie.DefaultCookie;
 import io.netty.handler.codec.http.cookie.ServerCookieEncoder;
 import java.util.List;
-import org.tallyring.access.Caller;
-import org.tallyring.access.MethodPolicy;
-import org.tallyring.access.RequiredPermission;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RequestBody;
@@ -16,6 +13,9 @@ import org.tallyring.aggregator.web.http.RestCredentials;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.Routes;
+import org.tallyring.rpc.authorization.Caller;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.call.MethodPolicy;
 
 /** The routes for the web UI's browser session. */
 final class SessionResource {

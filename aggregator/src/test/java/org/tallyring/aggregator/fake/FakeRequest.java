@@ -9,17 +9,17 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Call;
-import org.tallyring.access.Gate;
-import org.tallyring.access.InFlightCalls;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;
 import org.tallyring.aggregator.web.http.RestTransport;
 import org.tallyring.aggregator.web.http.Routes;
-import org.tallyring.overload.AdmissionControl;
-import org.tallyring.overload.CallAdmitter;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.Gate;
+import org.tallyring.rpc.overload.AdmissionControl;
+import org.tallyring.rpc.overload.CallAdmitter;
+import org.tallyring.rpc.overload.InFlightCalls;
 import org.tallyring.transport.round.Scheduler;
 
 /** A POST request to an open server, without a connection. */

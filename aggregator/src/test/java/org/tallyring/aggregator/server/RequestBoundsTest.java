@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.access.MethodTable;
 import org.tallyring.aggregator.web.http.RequestBody;
-import org.tallyring.overload.RequestMemory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.rpc.call.MethodTable;
+import org.tallyring.rpc.overload.RequestMemory;
 import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 

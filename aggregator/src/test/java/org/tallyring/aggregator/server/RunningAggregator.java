@@ -18,12 +18,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.tallyring.access.ServerLimits;
-import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
-import org.tallyring.overload.AdmissionControl;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.overload.AdmissionControl;
+import org.tallyring.rpc.overload.ServerLimits;
 import org.tallyring.testkit.Waits;
 
 /** An aggregator in front of fake shards, on loopback ports, with a test clock at 10:30 UTC. */

@@ -11,11 +11,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.tallyring.access.AuthSettings;
-import org.tallyring.access.Authenticator;
-import org.tallyring.access.CallerFile;
-import org.tallyring.access.Grant;
-import org.tallyring.access.ServerSecurity;
+import org.tallyring.rpc.authentication.AuthSettings;
+import org.tallyring.rpc.authentication.Authenticator;
+import org.tallyring.rpc.authentication.CallerFile;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.authorization.Grant;
 import org.tallyring.transport.credential.Credentials;
 import org.tallyring.transport.credential.ShownToken;
 

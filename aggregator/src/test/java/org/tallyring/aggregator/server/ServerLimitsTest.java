@@ -43,9 +43,6 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.tallyring.access.ServerLimits;
-import org.tallyring.access.ServerSecurity;
-import org.tallyring.overload.RequestMemory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
@@ -54,6 +51,9 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.overload.RequestMemory;
+import org.tallyring.rpc.overload.ServerLimits;
 
 /** Tests the limits on calls, resets, connections and header size. No cluster is needed. */
 final class ServerLimitsTest {

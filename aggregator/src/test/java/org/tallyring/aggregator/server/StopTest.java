@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.tallyring.overload.AdmissionControl;
+import org.tallyring.rpc.overload.AdmissionControl;
 
 final class StopTest {
 

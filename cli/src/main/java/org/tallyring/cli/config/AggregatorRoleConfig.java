@@ -2,8 +2,8 @@ package org.tallyring.cli.config;
 
 import java.util.List;
 import java.util.Set;
-import org.tallyring.access.ServerLimits;
 import org.tallyring.connection.HostPort;
+import org.tallyring.rpc.overload.ServerLimits;
 
 /**
  * The configuration of an aggregator.

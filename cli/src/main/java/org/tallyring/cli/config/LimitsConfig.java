@@ -1,7 +1,7 @@
 package org.tallyring.cli.config;
 
 import java.util.List;
-import org.tallyring.access.ServerLimits;
+import org.tallyring.rpc.overload.ServerLimits;
 
 /** The limits on calls, connections and header size, which shards and aggregators share. */
 final class LimitsConfig {

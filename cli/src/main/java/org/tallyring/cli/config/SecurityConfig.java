@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.AuthSettings;
-import org.tallyring.access.JwtSettings;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.rpc.authentication.AuthSettings;
+import org.tallyring.rpc.authentication.JwtSettings;
 
 /**
  * The TLS, authentication and audit settings, which shards and aggregators share.

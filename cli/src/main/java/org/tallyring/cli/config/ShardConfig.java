@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.ServerLimits;
+import org.tallyring.rpc.overload.ServerLimits;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.HistoryCacheSettings;

@@ -14,12 +14,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.tallyring.access.CallerFile;
-import org.tallyring.access.CallerLine;
-import org.tallyring.access.Grant;
-import org.tallyring.access.certificate.CertificateAuthority;
-import org.tallyring.access.certificate.ServerCertificates;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.rpc.authentication.CallerFile;
+import org.tallyring.rpc.authentication.CallerLine;
+import org.tallyring.rpc.authorization.Grant;
+import org.tallyring.rpc.certificate.CertificateAuthority;
+import org.tallyring.rpc.certificate.ServerCertificates;
 import org.tallyring.transport.credential.CertificateFiles;
 import org.tallyring.transport.file.DurableFiles;
 

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.rpc.certificate.CertificateAuthority;
 import org.tallyring.transport.credential.CertificateFiles;
 
 /** Tests against a fake Kubernetes API server that holds one secret. */

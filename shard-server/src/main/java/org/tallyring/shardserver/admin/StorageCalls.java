@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.admin;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.admin;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.Lists;
 import java.time.Duration;
@@ -13,7 +13,6 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.DiskUsage;
@@ -25,6 +24,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceUsage;
 import org.tallyring.proto.v1.ShardUsage;
 import org.tallyring.proto.v1.Task;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.NamespaceCatalog;
 import org.tallyring.shardserver.disk.DiskSpace;

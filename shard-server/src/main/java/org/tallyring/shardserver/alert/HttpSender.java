@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.alert;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import java.io.IOException;
@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Sends signed messages over HTTP with the Standard Webhooks headers. Redirects are not followed:

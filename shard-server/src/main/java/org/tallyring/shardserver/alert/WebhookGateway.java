@@ -11,12 +11,12 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.PauseWebhookRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TestWebhookResponse;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Sends all webhook messages of a shard, and shares a receiver's {@code Retry-After} among the

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.audit;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;

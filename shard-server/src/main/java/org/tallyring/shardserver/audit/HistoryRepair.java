@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.audit;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.apply.HistoryDiscards;
 import org.tallyring.shardserver.engine.apply.StoredPart;

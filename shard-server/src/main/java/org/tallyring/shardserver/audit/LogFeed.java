@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.audit;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.Comparators;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -10,7 +10,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SegmentHeader;
@@ -21,6 +20,7 @@ import org.tallyring.proto.v1.LoggedBatch;
 import org.tallyring.proto.v1.LoggedBatches;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;

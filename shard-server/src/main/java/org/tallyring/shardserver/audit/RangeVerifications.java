@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.audit;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
@@ -14,13 +14,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RangeVerification;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.ShardRanges;

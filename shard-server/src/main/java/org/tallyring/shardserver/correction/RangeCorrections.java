@@ -1,13 +1,12 @@
 package org.tallyring.shardserver.correction;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.JournalEntry;
@@ -20,6 +19,7 @@ import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.proto.v1.SetAttributesResponse;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.ownership.ShardRanges;

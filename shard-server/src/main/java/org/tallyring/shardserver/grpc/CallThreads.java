@@ -9,7 +9,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.access.MethodPolicies;
+import org.tallyring.rpc.call.MethodPolicies;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.transport.round.Scheduler;
 

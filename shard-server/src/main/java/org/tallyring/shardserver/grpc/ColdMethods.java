@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
@@ -20,12 +20,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.AuditLog;
-import org.tallyring.access.Blocking;
-import org.tallyring.access.MethodTable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.rpc.call.AuditLog;
+import org.tallyring.rpc.call.Blocking;
+import org.tallyring.rpc.call.MethodTable;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.shardserver.peer.Calls;
 import org.tallyring.shardserver.peer.LocalOnly;

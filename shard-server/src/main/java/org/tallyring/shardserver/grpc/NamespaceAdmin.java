@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.grpc;
 
 import static java.util.Objects.requireNonNull;
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -10,7 +10,6 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.CheckRuleRequest;
 import org.tallyring.proto.internal.v1.CheckRuleResponse;
 import org.tallyring.proto.internal.v1.PauseWebhookResponse;
@@ -20,6 +19,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.correction.AttributeWrites;
 import org.tallyring.shardserver.correction.Corrections;
 import org.tallyring.shardserver.correction.RangeCorrections;

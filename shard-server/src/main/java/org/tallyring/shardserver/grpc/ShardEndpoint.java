@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.access.Blocking;
-import org.tallyring.access.ServerLimits;
-import org.tallyring.access.ServerSecurity;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.call.Blocking;
+import org.tallyring.rpc.overload.ServerLimits;
 import org.tallyring.shardserver.peer.ClusterHeader;
 
 /** The transport of a shard's services: its port, TLS, keepalive and connection limit. */

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.rpc.call.Blocking;
 
 /**
  * Swaps metrics with {@code when_full} to heavy hitters, when admission requests it. Thread-safe.

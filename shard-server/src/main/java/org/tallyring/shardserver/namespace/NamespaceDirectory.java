@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.namespace;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;

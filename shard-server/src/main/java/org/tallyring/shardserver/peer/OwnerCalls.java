@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.peer;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.ListenableFuture;
@@ -19,11 +19,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceFutureStub;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
 /**

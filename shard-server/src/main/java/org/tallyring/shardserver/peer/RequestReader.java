@@ -1,12 +1,12 @@
 package org.tallyring.shardserver.peer;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.Blocking;
+import org.tallyring.rpc.call.Blocking;
 
 /** Reads the request stream of a cold call. The transport gets no message before it is wanted. */
 public final class RequestReader<T> implements StreamObserver<T> {

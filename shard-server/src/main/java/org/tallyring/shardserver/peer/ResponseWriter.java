@@ -6,9 +6,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.rpc.call.Blocking;
 
 /** Sends the response stream of a cold call, with backpressure. Thread-safe. */
 public final class ResponseWriter<T> {

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.peer;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
 /**

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.read;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.ByteString;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.rule;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.event.Rules;
 import org.tallyring.proto.internal.v1.Incident;
 import org.tallyring.proto.internal.v1.ListRangeIncidentsRequest;
@@ -27,6 +26,7 @@ import org.tallyring.proto.v1.ListIncidentsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.OpenIncident;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.engine.event.RuleStates;
 import org.tallyring.shardserver.ownership.ShardRanges;

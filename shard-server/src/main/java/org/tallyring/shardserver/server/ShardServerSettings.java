@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.server;
 
 import java.time.Duration;
-import org.tallyring.access.ServerLimits;
-import org.tallyring.access.ServerSecurity;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.overload.ServerLimits;
 import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.ReplicaSetting;
 import org.tallyring.shardserver.history.StorageFormat;

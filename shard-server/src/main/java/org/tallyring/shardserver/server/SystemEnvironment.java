@@ -6,7 +6,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.random.RandomGenerator;
-import org.tallyring.overload.AdmissionControl;
+import org.tallyring.rpc.overload.AdmissionControl;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.loop.LoggingScheduler;

@@ -4,9 +4,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 

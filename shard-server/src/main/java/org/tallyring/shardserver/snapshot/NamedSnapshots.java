@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.snapshot;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
@@ -16,8 +16,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Blocking;
-import org.tallyring.access.SnapshotReference;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
@@ -30,6 +28,8 @@ import org.tallyring.proto.v1.JournalCut;
 import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SnapshotInfo;
+import org.tallyring.rpc.authorization.SnapshotReference;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.SnapshotStore;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.snapshot;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import io.grpc.Context;
 import io.grpc.Status.Code;
@@ -10,7 +10,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotRequest;
 import org.tallyring.proto.internal.v1.AnnounceSnapshotResponse;
@@ -27,6 +26,7 @@ import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.JournalPosition;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.engine.snapshot.CapturedSnapshot;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.Position;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.snapshot;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status.Code;
@@ -13,7 +13,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.InlineNamespace;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
@@ -24,6 +23,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.status;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import io.grpc.Status;
 import io.grpc.Status.Code;
@@ -12,10 +12,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Blocking;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
+import org.tallyring.rpc.call.Blocking;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.SessionState;

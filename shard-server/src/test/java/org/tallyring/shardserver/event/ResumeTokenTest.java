@@ -10,7 +10,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tallyring.access.ServerLimits;
+import org.tallyring.rpc.overload.ServerLimits;
 import org.tallyring.testkit.Seed;
 
 final class ResumeTokenTest {

@@ -5,13 +5,13 @@ import io.grpc.ServerBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.access.Gate;
-import org.tallyring.access.GrpcJavaCodec;
-import org.tallyring.access.InFlightCalls;
-import org.tallyring.access.MethodTable;
-import org.tallyring.access.ServerSecurity;
-import org.tallyring.overload.AdmissionControl;
-import org.tallyring.overload.CallAdmitter;
+import org.tallyring.rpc.authentication.ServerSecurity;
+import org.tallyring.rpc.call.Gate;
+import org.tallyring.rpc.call.GrpcJavaCodec;
+import org.tallyring.rpc.call.MethodTable;
+import org.tallyring.rpc.overload.AdmissionControl;
+import org.tallyring.rpc.overload.CallAdmitter;
+import org.tallyring.rpc.overload.InFlightCalls;
 
 /** Serves a test's service behind the gate of an open server. */
 final class GatedServices {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.rpc.certificate.CertificateAuthority;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;

@@ -2,8 +2,6 @@ package org.tallyring.aggregator.web.admin;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import org.tallyring.access.Caller;
-import org.tallyring.access.ResponseFilter;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -15,6 +13,8 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ListIncrementsRequest;
 import org.tallyring.proto.v1.ListIncrementsResponse;
 import org.tallyring.query.text.IncrementsDocument;
+import org.tallyring.rpc.authorization.Caller;
+import org.tallyring.rpc.authorization.ResponseFilter;
 
 /** The route that lists the increments of a key. */
 record IncrementsResource(ForwardedAdminService admin) {

@@ -4,10 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.tallyring.access.Caller;
-import org.tallyring.access.Grant;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.Role;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -28,6 +24,10 @@ import org.tallyring.proto.v1.ListNamespacesResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 import org.tallyring.proto.v1.SetNamespaceLimitsResponse;
+import org.tallyring.rpc.authorization.Caller;
+import org.tallyring.rpc.authorization.Grant;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.Role;
 
 /** The routes that list, create, limit and delete namespaces. */
 record NamespacesResource(ForwardedAdminService admin) {

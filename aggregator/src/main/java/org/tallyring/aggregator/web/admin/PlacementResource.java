@@ -5,8 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.TopologySnapshot;
@@ -32,6 +30,8 @@ import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.Role;
 
 /** The routes that show and change the assignment of ranges to shards. */
 record PlacementResource(Cluster cluster, ForwardedAdminService admin) {

@@ -3,10 +3,6 @@ package org.tallyring.aggregator.web.admin;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
-import org.tallyring.access.MethodPolicy.Lifetime;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.Role;
-import org.tallyring.access.SnapshotAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -25,6 +21,10 @@ import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.Role;
+import org.tallyring.rpc.authorization.SnapshotAccess;
+import org.tallyring.rpc.call.MethodPolicy.Lifetime;
 
 /** The routes for named snapshots. Create and restore have no timeout, and respond when done. */
 record SnapshotsResource(ForwardedAdminService admin) {

@@ -1,14 +1,12 @@
 package org.tallyring.aggregator.web.admin;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
@@ -29,6 +27,8 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.SetThresholdResponse;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.Role;
 
 /** The routes for a namespace's threshold rules. */
 record ThresholdsResource(ForwardedAdminService admin, NamespaceCache namespaces) {

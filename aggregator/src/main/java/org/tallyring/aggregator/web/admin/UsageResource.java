@@ -1,7 +1,6 @@
 package org.tallyring.aggregator.web.admin;
 
 import java.util.List;
-import org.tallyring.access.UsageAccess;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -13,6 +12,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetUsageRequest;
 import org.tallyring.proto.v1.GetUsageResponse;
 import org.tallyring.query.text.MessageDocument;
+import org.tallyring.rpc.authorization.UsageAccess;
 
 /** The route of the usage report. Its fields are those of the RPC; unset ones are omitted. */
 record UsageResource(ForwardedAdminService admin) {

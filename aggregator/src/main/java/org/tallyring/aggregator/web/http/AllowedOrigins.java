@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Transport;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.rpc.call.Transport;
 
 /**
  * Protects against cross-site request forgery and DNS rebinding, and adds the headers of CORS.

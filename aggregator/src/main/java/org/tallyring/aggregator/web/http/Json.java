@@ -23,7 +23,7 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.tallyring.access.Call;
+import org.tallyring.rpc.call.Call;
 
 /** Reads and writes the JSON of the REST API. */
 public final class Json {

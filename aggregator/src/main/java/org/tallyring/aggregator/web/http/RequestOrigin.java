@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.web.http;
 
 import com.google.common.base.Strings;
-import org.tallyring.access.Transport;
+import org.tallyring.rpc.call.Transport;
 
 /** Reads from a browser's headers which page has sent a request. Other clients name no origin. */
 final class RequestOrigin {

@@ -4,7 +4,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Strings;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Gate;
+import org.tallyring.rpc.call.Gate;
 
 /** The routes of a server behind its gate. */
 public record RestApi(Gate gate, Routes routes, AllowedOrigins origins) {

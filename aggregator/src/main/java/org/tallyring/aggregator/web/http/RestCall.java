@@ -5,15 +5,15 @@ import com.google.common.primitives.Longs;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.regex.Pattern;
-import org.tallyring.access.Call;
-import org.tallyring.access.Gate;
-import org.tallyring.access.Grant;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.RequiredPermission.Scope;
-import org.tallyring.overload.CallClass;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.error.LoadShedding;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.rpc.authorization.Grant;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.RequiredPermission.Scope;
+import org.tallyring.rpc.call.Call;
+import org.tallyring.rpc.call.Gate;
+import org.tallyring.rpc.overload.CallClass;
 import org.tallyring.transport.call.Tasks;
 
 /**

@@ -3,9 +3,9 @@ package org.tallyring.aggregator.web.http;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Role;
-import org.tallyring.access.Transport;
-import org.tallyring.overload.RequestMemory;
+import org.tallyring.rpc.authorization.Role;
+import org.tallyring.rpc.call.Transport;
+import org.tallyring.rpc.overload.RequestMemory;
 import org.tallyring.topology.name.NameRules;
 
 /**

@@ -3,10 +3,10 @@ package org.tallyring.aggregator.web.http;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.Call;
-import org.tallyring.access.Caller;
-import org.tallyring.access.RequiredPermission;
-import org.tallyring.access.Role;
+import org.tallyring.rpc.authorization.Caller;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.authorization.Role;
+import org.tallyring.rpc.call.Call;
 import org.tallyring.transport.round.Scheduler;
 
 /** An HTTP request that has arrived, as its route sees it. */

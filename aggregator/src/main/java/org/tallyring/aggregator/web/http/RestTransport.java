@@ -1,7 +1,7 @@
 package org.tallyring.aggregator.web.http;
 
 import java.util.Map;
-import org.tallyring.access.Transport;
+import org.tallyring.rpc.call.Transport;
 import org.tallyring.transport.round.Scheduler;
 
 /** The connection's side of a {@link RestCall}. */

@@ -18,9 +18,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.MethodPolicies;
-import org.tallyring.access.MethodPolicy;
-import org.tallyring.access.RequiredPermission;
+import org.tallyring.rpc.authorization.RequiredPermission;
+import org.tallyring.rpc.call.MethodPolicies;
+import org.tallyring.rpc.call.MethodPolicy;
 
 /**
  * The REST routes of a server: a row per method and path, with its policy and its handler. Fill it

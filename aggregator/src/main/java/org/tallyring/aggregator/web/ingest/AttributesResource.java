@@ -1,6 +1,6 @@
 package org.tallyring.aggregator.web.ingest;
 
-import static org.tallyring.access.Blocking.await;
+import static org.tallyring.rpc.call.Blocking.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -19,7 +19,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.tallyring.access.MethodPolicy;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
@@ -37,6 +36,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.SetAttributesRequest;
 import org.tallyring.proto.v1.SetAttributesResponse;
+import org.tallyring.rpc.call.MethodPolicy;
 
 /** Sets attributes of keys. */
 public record AttributesResource(ShardCalls calls) {

@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.tallyring.access.Call;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.rpc.call.Call;
 
 /**
  * Remembers, across requests, the Debezium snapshot that began while the metrics were empty. Until

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.access.certificate.CertificateAuthority;
-import org.tallyring.access.certificate.ServerCertificates;
+import org.tallyring.rpc.certificate.CertificateAuthority;
+import org.tallyring.rpc.certificate.ServerCertificates;
 import org.tallyring.transport.credential.CertificateFiles;
 
 /** Tests TLS between the servers of an ensemble, using ZooKeeper's quorum sockets. */

@@ -12,7 +12,7 @@ import org.apache.bookkeeper.tls.TLSContextFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.rpc.certificate.CertificateAuthority;
 
 /**
  * Verifies a bookie by its IP address if the cluster is set up by address.

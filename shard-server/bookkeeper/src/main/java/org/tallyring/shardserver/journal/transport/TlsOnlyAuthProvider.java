@@ -8,7 +8,7 @@ import org.apache.bookkeeper.auth.BookieAuthProvider;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.proto.BookieConnectionPeer;
-import org.tallyring.access.certificate.ServerCertificates;
+import org.tallyring.rpc.certificate.ServerCertificates;
 
 /**
  * Makes a bookie reject every client that is not a server with TLS. BookKeeper starts every

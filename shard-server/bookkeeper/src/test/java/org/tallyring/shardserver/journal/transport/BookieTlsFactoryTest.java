@@ -14,7 +14,7 @@ import org.apache.bookkeeper.tls.SecurityProviderFactoryFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.rpc.certificate.CertificateAuthority;
 
 final class BookieTlsFactoryTest {
 

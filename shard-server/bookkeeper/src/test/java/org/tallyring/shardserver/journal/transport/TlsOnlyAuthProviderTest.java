@@ -17,8 +17,8 @@ import org.apache.bookkeeper.server.conf.BookieConfiguration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.access.certificate.CertificateAuthority;
-import org.tallyring.access.certificate.ServerCertificates;
+import org.tallyring.rpc.certificate.CertificateAuthority;
+import org.tallyring.rpc.certificate.ServerCertificates;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.testkit.Tier;
 
