@@ -26,7 +26,7 @@
     <module>aggregator</module>
     <module>shard-server</module>
     <module>shard-server/bookkeeper</module>
-    <module>node</module>
+    <module>cli/server-assembly</module>
     <module>integrations/bom</module>
     <module>integrations/client-shaded</module>
     <module>integrations/spring-boot-starter</module>
@@ -419,7 +419,7 @@
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-node</artifactId>
+        <artifactId>tallyring-server-assembly</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

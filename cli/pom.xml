@@ -22,7 +22,7 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-node</artifactId>
+      <artifactId>tallyring-server-assembly</artifactId>
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>

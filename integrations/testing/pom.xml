@@ -28,7 +28,7 @@
     <!-- Provided, to keep it off the user's class path: the jar embeds it with its dependencies. -->
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-node</artifactId>
+      <artifactId>tallyring-server-assembly</artifactId>
       <scope>provided</scope>
       <!-- The cluster runs in memory. -->
       <exclusions>

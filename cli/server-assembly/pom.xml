@@ -8,12 +8,12 @@
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
     <version>0.11.0</version>
-    <relativePath>../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>tallyring-node</artifactId>
-  <name>Tallyring: node</name>
-  <description>Composes the servers into processes: a standalone, a node, or a single role.</description>
+  <artifactId>tallyring-server-assembly</artifactId>
+  <name>Tallyring: server assembly</name>
+  <description>Assembles the servers into processes: a standalone, a node, or a single role.</description>
 
   <dependencies>
     <dependency>
