@@ -36,7 +36,6 @@
     <module>connectors/files</module>
     <module>connectors/kafka</module>
     <module>connectors/export</module>
-    <module>cli/console</module>
     <module>cli/load</module>
     <module>cli</module>
     <module>deploy/archive</module>
@@ -420,11 +419,6 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-server-assembly</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -38,10 +38,6 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-console</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-connection</artifactId>
     </dependency>
     <dependency>

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.tallyring.console.failure.ExitCode;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.LoggedBatch;

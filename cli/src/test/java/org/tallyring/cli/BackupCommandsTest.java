@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.tallyring.console.failure.ExitCode;
+import org.tallyring.cli.console.ExitCode;
 
 /** Tests {@code backup}, {@code restore} and the backup directory. */
 final class BackupCommandsTest {

@@ -24,11 +24,7 @@ final class ConnectorsArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
-            "org.tallyring.cli..",
-            "org.tallyring.console..",
-            "org.tallyring.load..",
-            "picocli..",
-            "me.tongfei.progressbar..")
+            "org.tallyring.cli..", "org.tallyring.load..", "picocli..", "me.tongfei.progressbar..")
         .check(CLASSES);
   }
 

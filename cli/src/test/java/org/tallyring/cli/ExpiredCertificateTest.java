@@ -14,8 +14,8 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.failure.ExitCode;
 
 final class ExpiredCertificateTest {
 

@@ -19,8 +19,8 @@ import org.tallyring.cli.config.BookieConfig;
 import org.tallyring.cli.config.SecurityConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.node.DataDirectory;
 import org.tallyring.rpc.overload.ServerLimits;
 

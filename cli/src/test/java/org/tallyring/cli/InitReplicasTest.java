@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.cli.config.ConfigSources;
 import org.tallyring.cli.config.NodeConfig;
 import org.tallyring.cli.config.ShardConfig;
-import org.tallyring.console.failure.ExitCode;
+import org.tallyring.cli.console.ExitCode;
 
 final class InitReplicasTest {
 

@@ -20,8 +20,8 @@ import org.tallyring.cli.config.ConfigSources;
 import org.tallyring.cli.config.NodeConfig;
 import org.tallyring.cli.config.ShardConfig;
 import org.tallyring.cli.config.ZooKeeperConfig;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.ExitCode;
 
 final class InitZonesTest {
 

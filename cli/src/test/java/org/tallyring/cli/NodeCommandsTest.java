@@ -14,8 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.cli.config.NodeFile;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.failure.ExitCode;
 
 /** Tests the commands that configure, add and remove nodes. */
 final class NodeCommandsTest {

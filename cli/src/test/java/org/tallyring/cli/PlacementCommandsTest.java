@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Timestamp;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.tallyring.console.failure.ExitCode;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.MoveReason;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.console.failure.ExitCode;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.Window;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.tallyring.console.failure.ExitCode;
+import org.tallyring.cli.console.ExitCode;
 
 /** Checks which rows an import counts, and what it reports about the others. */
 final class ReplayRowsTest {

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.cli.config.ShardConfig;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.cli.server.StandaloneOptions;
-import org.tallyring.console.failure.ExitCode;
 
 final class UsageTest {
 

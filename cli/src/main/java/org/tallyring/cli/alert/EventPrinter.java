@@ -1,11 +1,11 @@
 package org.tallyring.cli.alert;
 
 import java.util.Map;
+import org.tallyring.cli.console.TerminalText;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.LineCells;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventGap;

@@ -2,6 +2,7 @@ package org.tallyring.cli.alert;
 
 import java.util.Optional;
 import org.tallyring.cli.config.DurationOption;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.namespace.DefinitionOptions;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Amounts;
@@ -9,7 +10,6 @@ import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameArguments;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ReportCommand;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.RuleFields;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.proto.internal.v1.BackedUpFile;
 import org.tallyring.proto.internal.v1.BackedUpRange;
 import org.tallyring.proto.internal.v1.BackupBlock;

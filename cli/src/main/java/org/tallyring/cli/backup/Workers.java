@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.IntConsumer;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /** Runs numbered tasks on several threads, starting them in order. */
 final class Workers {

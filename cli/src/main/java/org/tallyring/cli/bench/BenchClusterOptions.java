@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.cli.server.ClusterSize;
 import org.tallyring.connection.Login;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.load.process.StandaloneProcess;
 import picocli.CommandLine.Option;
 

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.output.Console;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.GetStatusRequest;
 import org.tallyring.proto.v1.GetStatusResponse;
 

@@ -32,7 +32,7 @@ public record AggregatorRoleConfig(
   /**
    * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
+   * @throws org.tallyring.cli.console.CliException if it is unreadable or invalid
    */
   public static AggregatorRoleConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, AggregatorRoleConfig::of);

@@ -66,7 +66,7 @@ public record BookieConfig(
   /**
    * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
+   * @throws org.tallyring.cli.console.CliException if it is unreadable or invalid
    */
   public static BookieConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, BookieConfig::of);

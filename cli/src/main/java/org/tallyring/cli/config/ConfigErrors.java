@@ -2,7 +2,7 @@ package org.tallyring.cli.config;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /** Collects configuration errors, so that one start reports all of them. Not thread-safe. */
 final class ConfigErrors {

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /** Reads configuration files: lines of {@code prefix.key = value}, comments after {@code #}. */
 final class ConfigFile {

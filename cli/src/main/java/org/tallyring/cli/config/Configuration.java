@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.ConnectorException;
-import org.tallyring.console.failure.CliException;
 
 /**
  * The merged settings of a role, from flags, the environment and a file.

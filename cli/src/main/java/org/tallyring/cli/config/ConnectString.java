@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.CliException;
 
 /**
  * The value of {@code zookeeper.connect}: {@code HOST:PORT,HOST:PORT/CHROOT}.

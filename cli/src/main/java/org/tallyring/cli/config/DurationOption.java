@@ -1,7 +1,7 @@
 package org.tallyring.cli.config;
 
 import java.time.Duration;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.proto.time.DurationText;
 
 /** Parses the durations in arguments and configuration files. */

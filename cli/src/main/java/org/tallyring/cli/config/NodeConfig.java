@@ -49,7 +49,7 @@ public record NodeConfig(
   /**
    * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
+   * @throws org.tallyring.cli.console.CliException if it is unreadable or invalid
    */
   public static NodeConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, NodeConfig::of);

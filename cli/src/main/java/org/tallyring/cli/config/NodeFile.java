@@ -4,8 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.CliException;
 
 /**
  * The settings in a node's configuration file, for commands that run on another machine. It opens

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /**
  * Parses CORS origins, which must be written as browsers send them: scheme, lower-case host, and

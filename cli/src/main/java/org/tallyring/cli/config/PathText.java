@@ -4,7 +4,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /** Parses the paths in arguments and settings. */
 public final class PathText {

@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.node.zookeeper.ZooKeeperPeer;
 
 /** Parses the members of a ZooKeeper ensemble, such as {@code 1@zk1:7190:7191}. */

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.topology.name.NameRules;
 

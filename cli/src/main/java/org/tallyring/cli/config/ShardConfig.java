@@ -182,7 +182,7 @@ public record ShardConfig(
   /**
    * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
+   * @throws org.tallyring.cli.console.CliException if it is unreadable or invalid
    */
   public static ShardConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, ShardConfig::of);

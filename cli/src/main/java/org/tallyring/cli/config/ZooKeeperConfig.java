@@ -77,7 +77,7 @@ public record ZooKeeperConfig(
   /**
    * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
+   * @throws org.tallyring.cli.console.CliException if it is unreadable or invalid
    */
   public static ZooKeeperConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, ZooKeeperConfig::of);

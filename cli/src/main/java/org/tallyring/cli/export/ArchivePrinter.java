@@ -4,9 +4,9 @@ import com.google.common.collect.ImmutableMap;
 import java.time.Instant;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.console.TaskProgress;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.console.terminal.TaskProgress;
 import org.tallyring.export.archive.ArchiveExport;
 
 /** Prints one line per update of an archive that wrote a file, and for the first update. */

@@ -2,11 +2,11 @@ package org.tallyring.cli.export;
 
 import java.time.Instant;
 import java.util.List;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.ArchiveHold;
 import org.tallyring.proto.v1.HoldJournalRequest;
 import org.tallyring.proto.v1.ListHoldsRequest;

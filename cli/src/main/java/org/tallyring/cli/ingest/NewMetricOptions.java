@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.files.NewMetrics;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.proto.namespace.Decimals;

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.mapping.InputColumns;
 import org.tallyring.mapping.MappingOptions;
 import picocli.CommandLine.Option;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import me.tongfei.progressbar.ProgressBar;
-import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.cli.console.TaskProgress;
 import org.tallyring.files.InputFile;
 import org.tallyring.files.Progress;
 

@@ -4,7 +4,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.mapping.ColumnRef;
 import org.tallyring.mapping.RowCondition;
 import org.tallyring.mapping.RowOptions;

@@ -13,9 +13,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.cli.security.SecurityDirectory;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.transport.file.DurableFiles;
 
 /** Writes the configuration files of a new cluster, and the instructions for starting it. */

@@ -40,7 +40,7 @@ public final class ClusterLayout {
   /**
    * Returns all processes in start order.
    *
-   * @throws org.tallyring.console.failure.CliException if there are too few hosts
+   * @throws org.tallyring.cli.console.CliException if there are too few hosts
    */
   public static List<PlannedProcess> of(ClusterSpec spec) {
     ClusterLayout layout = new ClusterLayout(spec);

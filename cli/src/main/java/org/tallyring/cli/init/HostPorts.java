@@ -2,8 +2,8 @@ package org.tallyring.cli.init;
 
 import java.util.HashSet;
 import java.util.Set;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.CliException;
 
 /**
  * Allocates ports as offsets from the aggregators' port. A shard's offset is its cluster-wide

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /**
  * Assigns the hosts of a new cluster to failure zones, and spreads its servers over them.

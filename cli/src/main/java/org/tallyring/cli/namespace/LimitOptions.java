@@ -3,7 +3,7 @@ package org.tallyring.cli.namespace;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.NamespaceLimits;
 import picocli.CommandLine.Model.CommandSpec;

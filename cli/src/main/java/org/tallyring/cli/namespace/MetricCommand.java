@@ -2,6 +2,7 @@ package org.tallyring.cli.namespace;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameArguments;
@@ -9,7 +10,6 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ReportCommand;
 import org.tallyring.cli.option.StoredCounts;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.MetricFields;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.GetMetricStatsRequest;

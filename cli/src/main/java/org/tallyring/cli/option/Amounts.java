@@ -1,7 +1,7 @@
 package org.tallyring.cli.option;
 
 import java.math.BigDecimal;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.proto.namespace.Decimals;
 
 /** Parses option values that are counts of a metric, such as 19.99. */

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 
 /**

@@ -1,8 +1,8 @@
 package org.tallyring.cli.option;
 
 import java.util.concurrent.Callable;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.cli.output.Console;
-import org.tallyring.console.failure.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 

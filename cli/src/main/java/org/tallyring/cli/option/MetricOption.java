@@ -18,7 +18,7 @@ public final class MetricOption {
   /**
    * Returns the given metric, or else looks up the first metric of the namespace.
    *
-   * @throws org.tallyring.console.failure.CliException if the name is invalid or the lookup fails
+   * @throws org.tallyring.cli.console.CliException if the name is invalid or the lookup fails
    */
   public String name(ServerConnection connection, String namespace) {
     if (metric != null) {

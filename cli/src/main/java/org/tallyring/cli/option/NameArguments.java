@@ -2,7 +2,7 @@ package org.tallyring.cli.option;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 

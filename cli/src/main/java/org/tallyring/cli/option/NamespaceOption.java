@@ -15,7 +15,7 @@ public final class NamespaceOption {
   /**
    * Returns the namespace name.
    *
-   * @throws org.tallyring.console.failure.CliException if it is invalid
+   * @throws org.tallyring.cli.console.CliException if it is invalid
    */
   public String name() {
     return NameArguments.checked("--namespace", namespace);

@@ -7,8 +7,8 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Map;
-import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.cli.console.TaskProgress;
+import org.tallyring.cli.console.TerminalText;
 
 /**
  * The standard streams of the process. Text is UTF-8 in every locale, because keys are.

@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.cli.console.TerminalText;
 
 /**
  * A table with a header and aligned columns. Integer columns are right-aligned. Not thread-safe.

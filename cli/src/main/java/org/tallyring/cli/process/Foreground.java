@@ -5,9 +5,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.console.CliException;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.connection.ConnectorException;
-import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.error.Errors;
 
 /**

@@ -1,8 +1,8 @@
 package org.tallyring.cli.query;
 
+import org.tallyring.cli.console.CliException;
 import org.tallyring.connection.ConnectorException;
 import org.tallyring.connection.ServerConnection;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.CompleteRanking;
 import org.tallyring.query.text.QueryForm;

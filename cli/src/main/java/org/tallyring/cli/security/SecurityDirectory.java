@@ -14,7 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.rpc.authentication.CallerFile;
 import org.tallyring.rpc.authentication.CallerLine;
 import org.tallyring.rpc.authorization.Grant;

@@ -1,7 +1,7 @@
 package org.tallyring.cli.server;
 
 import org.jspecify.annotations.Nullable;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.node.StandaloneSettings;
 
 /** Validates the --shards and --ranges options of a standalone cluster. */

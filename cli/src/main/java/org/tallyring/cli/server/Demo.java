@@ -2,6 +2,7 @@ package org.tallyring.cli.server;
 
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.query.ResultPrinter;
 import org.tallyring.client.TallyringClient;
@@ -10,7 +11,6 @@ import org.tallyring.connection.HostPort;
 import org.tallyring.connection.Login;
 import org.tallyring.connection.ServerConnection;
 import org.tallyring.connection.Timeouts;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.node.demo.DemoShop;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 
 /**
  * Chooses the addresses that the servers of a process listen on.

@@ -9,7 +9,7 @@ import org.tallyring.cli.config.ZooKeeperConfig;
 /**
  * The server roles of {@code tally}. Each method starts a server, reports that on standard output,
  * and returns after the server has stopped on a shutdown signal. Each throws {@link
- * org.tallyring.console.failure.CliException} if the server does not start.
+ * org.tallyring.cli.console.CliException} if the server does not start.
  */
 public interface Roles {
 

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationOption;
 import org.tallyring.cli.config.OriginText;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.node.StandaloneSettings;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

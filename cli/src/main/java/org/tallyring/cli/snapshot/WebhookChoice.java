@@ -1,7 +1,7 @@
 package org.tallyring.cli.snapshot;
 
 import java.util.function.Supplier;
-import org.tallyring.console.failure.CliException;
+import org.tallyring.cli.console.CliException;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import picocli.CommandLine.Option;
 

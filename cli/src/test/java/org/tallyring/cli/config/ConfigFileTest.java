@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.cli.console.CliException;
+import org.tallyring.cli.console.ExitCode;
 import org.tallyring.connection.HostPort;
-import org.tallyring.console.failure.CliException;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.time.DurationText;
 
 final class ConfigFileTest {

@@ -1,4 +1,4 @@
-package org.tallyring.console.terminal;
+package org.tallyring.cli.console;
 
 import java.io.PrintStream;
 import me.tongfei.progressbar.ConsoleProgressBarConsumer;

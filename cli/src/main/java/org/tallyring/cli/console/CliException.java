@@ -1,4 +1,4 @@
-package org.tallyring.console.failure;
+package org.tallyring.cli.console;
 
 /**
  * Ends a command with an exit code. The message is printed as one line after {@code tally: }, and

@@ -1,4 +1,4 @@
-package org.tallyring.console.terminal;
+package org.tallyring.cli.console;
 
 /**
  * Escapes strings from files and servers for a terminal, where control characters could move the

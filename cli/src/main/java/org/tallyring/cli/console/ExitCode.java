@@ -1,4 +1,4 @@
-package org.tallyring.console.failure;
+package org.tallyring.cli.console;
 
 /** Process exit codes. Scripts rely on these numbers. */
 public final class ExitCode {
