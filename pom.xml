@@ -13,7 +13,7 @@
   <description>Exactly-once counting and exact top-K over a sharded cluster.</description>
 
   <modules>
-    <module>testkit</module>
+    <module>tests/testkit</module>
     <module>proto</module>
     <module>proto/topology</module>
     <module>rpc/transport</module>
@@ -41,7 +41,7 @@
     <module>deploy/archive</module>
     <module>deploy/images</module>
     <module>benchmarks</module>
-    <module>system-tests</module>
+    <module>tests/system-tests</module>
   </modules>
 
   <properties>

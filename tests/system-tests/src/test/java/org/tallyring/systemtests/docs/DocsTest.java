@@ -27,7 +27,7 @@ import org.tallyring.proto.v1.ErrorReason;
 /** Checks the links, class names, page paths, index and error reasons of the documentation. */
 final class DocsTest {
 
-  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");

@@ -8,7 +8,7 @@
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
     <version>0.11.0</version>
-    <relativePath>../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>tallyring-testkit</artifactId>

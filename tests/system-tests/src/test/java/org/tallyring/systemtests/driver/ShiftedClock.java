@@ -23,7 +23,8 @@ public final class ShiftedClock {
   public static void compile(Processes processes) {
     Prerequisites.require(OS.LINUX.isCurrentOs(), "shifting the clock of a process needs Linux");
     Prerequisites.programs("gcc");
-    Path source = BuildPaths.root().resolve("system-tests/src/test/resources/shifted-clock.c");
+    Path source =
+        BuildPaths.root().resolve("tests/system-tests/src/test/resources/shifted-clock.c");
     List<String> command = List.of("gcc", "-shared", "-fPIC", "-o", "clock.so", source.toString());
     assertThat(processes.startProgram("gcc", command, Map.of()).awaitExit(Waits.TIMEOUT)).isZero();
   }

@@ -8,7 +8,7 @@
     <groupId>org.tallyring</groupId>
     <artifactId>tallyring-parent</artifactId>
     <version>0.11.0</version>
-    <relativePath>../pom.xml</relativePath>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>tallyring-system-tests</artifactId>
@@ -21,7 +21,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
 
     <!-- The public data sets; optional, since the tests also generate data. -->
-    <tally.data>${project.basedir}/../../shared/data</tally.data>
+    <tally.data>${project.basedir}/../../../shared/data</tally.data>
   </properties>
 
   <dependencies>
@@ -127,9 +127,9 @@
           <!-- The same order on every file system, because classes share a cluster. -->
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
-            <tally.root>${project.basedir}/..</tally.root>
-            <tally.jar>${project.basedir}/../cli/target/tallyring/tally.jar</tally.jar>
-            <tally.archive>${project.basedir}/../deploy/archive/target/tallyring-${project.version}.tar.gz</tally.archive>
+            <tally.root>${project.basedir}/../..</tally.root>
+            <tally.jar>${project.basedir}/../../cli/target/tallyring/tally.jar</tally.jar>
+            <tally.archive>${project.basedir}/../../deploy/archive/target/tallyring-${project.version}.tar.gz</tally.archive>
             <tally.data>${tally.data}</tally.data>
             <tally.version>${project.version}</tally.version>
             <tally.maven>${maven.home}</tally.maven>

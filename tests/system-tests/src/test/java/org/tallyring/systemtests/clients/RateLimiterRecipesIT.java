@@ -134,7 +134,7 @@ final class RateLimiterRecipesIT {
       Files.writeString(processes.directory().resolve(file.group(1)), file.group(2));
     }
     return processes.startScript(
-        BuildPaths.root().resolve("system-tests/src/test/projects/recipes/install"),
+        BuildPaths.root().resolve("tests/system-tests/src/test/projects/recipes/install"),
         processes.directory(),
         Map.of(
             "JAVA_HOME", System.getProperty("java.home"),

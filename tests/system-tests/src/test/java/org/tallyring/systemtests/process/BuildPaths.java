@@ -15,7 +15,7 @@ public final class BuildPaths {
 
   /** A class path that starts with {@link #jar}, so that its class-data archive applies. */
   public static String programAndTests() {
-    return jar() + File.pathSeparator + root().resolve("system-tests/target/test-classes");
+    return jar() + File.pathSeparator + root().resolve("tests/system-tests/target/test-classes");
   }
 
   /** The distribution archive. */

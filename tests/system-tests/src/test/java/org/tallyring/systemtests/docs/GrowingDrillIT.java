@@ -24,7 +24,7 @@ final class GrowingDrillIT {
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Prerequisites.loopbackNetwork();
-    Scenes scenes = Scenes.of("../system-tests/src/test/resources/drills/growing.md");
+    Scenes scenes = Scenes.of("../tests/system-tests/src/test/resources/drills/growing.md");
     assertThat(scenes.size()).isEqualTo(7);
     S3Server s3 = S3Server.start(processes);
     Map<String, String> environment = new HashMap<>(S3Server.CREDENTIALS);

@@ -19,7 +19,7 @@ final class StrategiesDrillIT {
 
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
-    Scenes scenes = Scenes.of("../system-tests/src/test/resources/drills/strategies.md");
+    Scenes scenes = Scenes.of("../tests/system-tests/src/test/resources/drills/strategies.md");
     assertThat(scenes.size()).isEqualTo(8);
     String warnings =
         scenes.run(

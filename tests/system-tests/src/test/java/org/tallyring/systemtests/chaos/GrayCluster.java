@@ -51,7 +51,7 @@ final class GrayCluster implements AutoCloseable {
     Prerequisites.programs("nft", "gcc");
     directory = processes.directory();
     hosts = new DebianHosts(processes, Stream.concat(Stream.of(CLIENT), NODES.stream()).toList());
-    Path shim = BuildPaths.root().resolve("system-tests/src/test/resources/slow-fsync.c");
+    Path shim = BuildPaths.root().resolve("tests/system-tests/src/test/resources/slow-fsync.c");
     hosts.run(CLIENT, "gcc -shared -fPIC -o '%s/fsync.so' '%s'".formatted(directory, shim));
     nft("add table bridge faults");
     for (String hook : List.of("forward", "input", "output")) {

@@ -52,7 +52,7 @@ final class ShopProject {
 
   static ShopProject build(Processes processes, Path elsewhere) throws IOException {
     Path root = elsewhere.resolve("shop");
-    copy(BuildPaths.root().resolve("system-tests/src/test/projects/shop"), root);
+    copy(BuildPaths.root().resolve("tests/system-tests/src/test/projects/shop"), root);
     copy(BuildPaths.root().resolve("docs/examples/java"), root.resolve("example"));
     writePlatforms(root.resolve("platforms"));
     Path script =

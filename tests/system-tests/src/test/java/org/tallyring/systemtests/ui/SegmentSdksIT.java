@@ -39,7 +39,7 @@ final class SegmentSdksIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Path PROJECT =
-      BuildPaths.root().resolve("system-tests/src/test/projects/segment");
+      BuildPaths.root().resolve("tests/system-tests/src/test/projects/segment");
 
   @RegisterExtension static final Tab tab = new Tab();
   @RegisterExtension static final Processes processes = new Processes();

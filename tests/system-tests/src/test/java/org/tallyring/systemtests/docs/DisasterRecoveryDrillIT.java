@@ -20,7 +20,8 @@ final class DisasterRecoveryDrillIT {
 
   @Test
   void everyBlockPrintsTheDocumentedOutput() throws IOException {
-    Scenes scenes = Scenes.of("../system-tests/src/test/resources/drills/disaster-recovery.md");
+    Scenes scenes =
+        Scenes.of("../tests/system-tests/src/test/resources/drills/disaster-recovery.md");
     assertThat(scenes.size()).isEqualTo(7);
 
     scenes.run(
