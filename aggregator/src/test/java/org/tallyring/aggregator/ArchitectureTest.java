@@ -100,7 +100,8 @@ final class ArchitectureTest {
   void queryLogicDoesNotDependOnTheTransport() {
     noClasses()
         .that()
-        .resideInAnyPackage("..collect..", "..merge..", "..cache..", "..aggregator.query..")
+        .resideInAnyPackage(
+            "..collect..", "..route..", "..merge..", "..cache..", "..aggregator.query..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("..aggregator.port..", "..aggregator.grpc..", "..aggregator.web..")

@@ -14,6 +14,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.RangePublication.Metric;
 import org.tallyring.aggregator.merge.RangePart;
+import org.tallyring.aggregator.route.TopologySnapshot;
 import org.tallyring.client.topology.ClusterTopology;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CollectedRange;

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.MetricErrors;

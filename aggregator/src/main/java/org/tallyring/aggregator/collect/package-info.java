@@ -1,6 +1,6 @@
 /**
  * Reads from the shards: polls the rankings of open windows, queries other intervals on demand, and
- * tracks namespace definitions and the topology.
+ * tracks namespace definitions.
  */
 @NullMarked
 package org.tallyring.aggregator.collect;

@@ -11,8 +11,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.route.Cluster;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.proto.error.Errors;
 
 /*

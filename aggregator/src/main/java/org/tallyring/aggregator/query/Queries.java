@@ -22,7 +22,7 @@ import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.collect.OpenRankings;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.v1.AnswerLabel;

@@ -2,8 +2,8 @@ package org.tallyring.aggregator.web;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.route.Cluster;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RestRequest;
 import org.tallyring.aggregator.web.http.RestResponse;

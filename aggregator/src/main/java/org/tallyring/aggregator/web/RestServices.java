@@ -2,14 +2,14 @@ package org.tallyring.aggregator.web;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.InstantSource;
-import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.NamespaceCache;
-import org.tallyring.aggregator.collect.RecordCalls;
-import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.query.Queries;
 import org.tallyring.aggregator.query.QueryWatches;
+import org.tallyring.aggregator.route.Cluster;
+import org.tallyring.aggregator.route.RecordCalls;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.aggregator.web.admin.AdminRoutes;
 import org.tallyring.aggregator.web.http.Routes;
 import org.tallyring.aggregator.web.ingest.AttributesResource;

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
+import org.tallyring.aggregator.route.InProcessShard;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Period;
 import org.tallyring.proto.internal.v1.RangeVersion;

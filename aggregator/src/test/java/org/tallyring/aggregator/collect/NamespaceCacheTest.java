@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
+import org.tallyring.aggregator.route.InProcessShard;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.TopologySnapshot;
+import org.tallyring.aggregator.route.Cluster;
+import org.tallyring.aggregator.route.TopologySnapshot;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 
 /** Serves {@link FakeShards} over in-process channels. Calls complete synchronously. */

@@ -1,8 +1,8 @@
 package org.tallyring.aggregator.web.admin;
 
-import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.NamespaceCache;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
+import org.tallyring.aggregator.route.Cluster;
 import org.tallyring.aggregator.web.http.Routes;
 
 /** Adds the admin routes to a table. */

@@ -19,7 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.route.ShardCalls;
 import org.tallyring.aggregator.web.http.Json;
 import org.tallyring.aggregator.web.http.Parameters;
 import org.tallyring.aggregator.web.http.RequestBody;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import static java.util.Objects.requireNonNull;
 

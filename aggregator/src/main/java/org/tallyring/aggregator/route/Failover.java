@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import com.google.common.collect.Iterables;
 import io.grpc.Context;
@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.aggregator.route.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.transport.call.Tasks;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import com.google.common.collect.ImmutableMap;
 import java.util.List;

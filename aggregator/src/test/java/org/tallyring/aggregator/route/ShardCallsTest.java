@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,12 +23,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
-import org.tallyring.aggregator.collect.ShardCalls.Retry;
 import org.tallyring.aggregator.fake.FakeCluster;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.ManualEventLoop;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
+import org.tallyring.aggregator.route.ShardCalls.Retry;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.testkit.Waits.TIMEOUT;

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.collect;
+package org.tallyring.aggregator.route;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.aggregator.collect.ShardCalls.Retry;
+import org.tallyring.aggregator.route.ShardCalls.Retry;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.recording.Marks;
