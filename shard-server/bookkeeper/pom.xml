@@ -49,6 +49,13 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-shard-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-client</artifactId>
       <scope>test</scope>
     </dependency>

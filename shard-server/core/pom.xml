@@ -15,6 +15,10 @@
   <name>Tallyring: shard core</name>
   <description>What the simulation runs of a shard: admission, ownership, failure detection and the controller. It never blocks, and gets its threads, clocks and stores from outside.</description>
 
+  <properties>
+    <test.tries>${test.model.tries}</test.tries>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.tallyring</groupId>
@@ -59,5 +63,44 @@
       <artifactId>tallyring-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-engine</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The contract tests of coordination and journals, for their other implementations. -->
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Maven resolves the jar even if maven.test.skip is set. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -68,7 +68,7 @@ final class DeterminismTest {
           // replaces.
           .resideOutsideOfPackages("..shardserver.loop", "..inmemory")
           .and()
-          .haveNameNotMatching(".*\\.(ShardClock|HeapMonitor|StateMemory)")
+          .haveNameNotMatching(".*\\.(ShardClock|HeapMonitor|StateMemory|SystemEnvironment)")
           // Their random values are secrets. That of OverflowCheck affects only counts above 2^62.
           .and()
           .haveNameNotMatching(".*\\.(NewCluster|OverflowCheck)")

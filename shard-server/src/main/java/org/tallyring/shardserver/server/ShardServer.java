@@ -88,8 +88,8 @@ public final class ShardServer implements AutoCloseable {
     this.clock = clock;
     this.peers =
         new GrpcPeers(settings.shardId(), coordination.watch(), settings.security().peers());
-    var environment = new SystemEnvironment(clock);
-    this.admission = environment.admission();
+    this.admission = AdmissionControl.ofProcess();
+    var environment = new SystemEnvironment(clock, StateMemory.ofProcess(), admission::watch);
     this.shard = new Shard(settings.shard(), coordination, journals, peers, environment, registry);
     ShardRanges ranges = shard.ranges();
     ShardMeters meters = shard.context().meters();

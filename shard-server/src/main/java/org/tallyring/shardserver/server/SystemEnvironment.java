@@ -1,12 +1,13 @@
 package org.tallyring.shardserver.server;
 
 import java.security.SecureRandom;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import org.tallyring.rpc.overload.AdmissionControl;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.loop.LoggingScheduler;
@@ -16,9 +17,9 @@ import org.tallyring.shardserver.memory.StateMemory;
 /**
  * The environment of a real process: platform threads and the JVM's monotonic clock.
  *
- * @param admission watches the queues of the loops
+ * @param onNewLoop gets each loop, so that admission control can watch its queue
  */
-public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionControl admission)
+public record SystemEnvironment(ShardClock clock, StateMemory memory, Consumer<Executor> onNewLoop)
     implements Environment {
 
   private static final ScheduledThreadPoolExecutor TIMER =
@@ -27,11 +28,6 @@ public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionC
   static {
     // Most timeouts are cancelled, and would retain their results until they are due.
     TIMER.setRemoveOnCancelPolicy(true);
-  }
-
-  /** Uses the heap budget and the admission control of this process. */
-  public SystemEnvironment(ShardClock clock) {
-    this(clock, StateMemory.ofProcess(), AdmissionControl.ofProcess());
   }
 
   @Override
@@ -57,7 +53,7 @@ public record SystemEnvironment(ShardClock clock, StateMemory memory, AdmissionC
   @Override
   public ExecutorService newLoop(String name) {
     Loop loop = new Loop(name);
-    admission.watch(loop);
+    onNewLoop.accept(loop);
     return loop;
   }
 

@@ -59,6 +59,7 @@ import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.RangeLoops;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.intake.ReadLeases;
@@ -180,7 +181,10 @@ public final class ShardCluster {
     connection.holdViews();
     connections.put(id, connection);
     Environment environment =
-        new SystemEnvironment(ShardClock.trusting(() -> Instant.ofEpochMilli(nowMillis)));
+        new SystemEnvironment(
+            ShardClock.trusting(() -> Instant.ofEpochMilli(nowMillis)),
+            StateMemory.ofProcess(),
+            AdmissionControl.ofProcess()::watch);
     RangeLoops loops = new RangeLoops(id, loopsPerShard, environment);
     grpc.closeAtEnd(loops);
     ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();

@@ -19,13 +19,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.server.SystemEnvironment;
 
 final class LoggingSchedulerTest {
   private final Logger logger = (Logger) LoggerFactory.getLogger(LoggingScheduler.class);
   private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
   private final ScheduledExecutorService scheduler =
-      new SystemEnvironment(ShardClock.system()).newScheduler("timer");
+      new SystemEnvironment(ShardClock.system(), StateMemory.ofProcess(), _ -> {})
+          .newScheduler("timer");
 
   @BeforeEach
   void captureLog() {

@@ -49,6 +49,7 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.ownership.term.HandOffResult;
@@ -82,7 +83,10 @@ final class ShardRangesTest {
   private final RangeJournals journals = new InMemoryJournals(store);
   private final FakeNamespaceStore namespaces = new FakeNamespaceStore();
   private final Environment environment =
-      new SystemEnvironment(ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)));
+      new SystemEnvironment(
+          ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)),
+          StateMemory.ofProcess(),
+          _ -> {});
   private final RangeLoops loops = new RangeLoops("test", 2, environment);
   private final ManualScheduler scheduler = new ManualScheduler.Direct();
 

@@ -24,6 +24,7 @@ import org.tallyring.shardserver.coordination.inmemory.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.memory.StateMemory;
 import org.tallyring.shardserver.ownership.meter.RangeState;
 import org.tallyring.shardserver.ownership.meter.ShardMeters;
 import org.tallyring.shardserver.ownership.term.RangeHandle;
@@ -42,7 +43,10 @@ final class UsageSamplerTest {
 
   private final InMemoryRangeStore store = new InMemoryRangeStore();
   private final Environment environment =
-      new SystemEnvironment(ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)));
+      new SystemEnvironment(
+          ShardClock.trusting(() -> Instant.ofEpochMilli(RangeHarness.NOON)),
+          StateMemory.ofProcess(),
+          _ -> {});
   private final ManualScheduler scheduler = new ManualScheduler.Direct();
   private final ShardMeters meters = new ShardMeters(new SimpleMeterRegistry(), SHARD);
 

@@ -22,7 +22,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
-import org.tallyring.rpc.overload.AdmissionControl;
 import org.tallyring.shardserver.admission.Submission;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.Coordination.Epochs;
@@ -131,7 +130,7 @@ public final class RangeHarness {
         shardId,
         new RangeTable(1),
         settings,
-        new SystemEnvironment(clock, memory, new AdmissionControl()),
+        new SystemEnvironment(clock, memory, _ -> {}),
         meters,
         leases,
         notifier,
@@ -151,7 +150,7 @@ public final class RangeHarness {
   public static RangeHandle newRange(
       String shardId, long snapshotBytes, InstantSource clock, Executor loop, ReadLeases leases) {
     Environment environment =
-        new SystemEnvironment(ShardClock.trusting(clock), newMemory(), new AdmissionControl());
+        new SystemEnvironment(ShardClock.trusting(clock), newMemory(), _ -> {});
     return new RangeHandle(
         RANGE,
         new ShardContext(
