@@ -28,6 +28,7 @@ import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.clock.ShardClock;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.failure.PeerMonitor;
 import org.tallyring.shardserver.grpc.CallThreads;
 import org.tallyring.shardserver.grpc.ClusterAdmin;

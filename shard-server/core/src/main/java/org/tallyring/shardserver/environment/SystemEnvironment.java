@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.server;
+package org.tallyring.shardserver.environment;
 
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
@@ -9,7 +9,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.tallyring.shardserver.clock.ShardClock;
-import org.tallyring.shardserver.environment.Environment;
 import org.tallyring.shardserver.loop.LoggingScheduler;
 import org.tallyring.shardserver.loop.Loop;
 import org.tallyring.shardserver.memory.StateMemory;

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.clock.ShardClock;
+import org.tallyring.shardserver.environment.SystemEnvironment;
 import org.tallyring.shardserver.memory.StateMemory;
-import org.tallyring.shardserver.server.SystemEnvironment;
 
 final class LoggingSchedulerTest {
   private final Logger logger = (Logger) LoggerFactory.getLogger(LoggingScheduler.class);
