@@ -1296,12 +1296,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- It includes the default tier, so that CI starts each module's test JVMs once. -->
       <id>extended</id>
       <properties>
         <packages.phase>package</packages.phase>
         <tally.tier>extended</tally.tier>
-        <test.tags>!(integrations | clusters | soak)</test.tags>
+        <test.tags>extended &amp; !(integrations | clusters | soak)</test.tags>
       </properties>
     </profile>
     <profile>

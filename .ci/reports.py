@@ -8,8 +8,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
-# The first two include the default tier.
-TIERS = ("pure", "extended", "integrations", "browser", "chaos", "clusters")
+TIERS = ("default", "extended", "integrations", "browser", "chaos", "clusters")
 TEST = re.compile(r"^ *@(\w*Test|TestFactory|Property|Example)\b", re.MULTILINE)
 TAG = re.compile(r"^ *@Tag\((.*)\)", re.MULTILINE)
 SOAK_METHOD = re.compile(r"^ +@Tag\(Tier\.SOAK\)", re.MULTILINE)

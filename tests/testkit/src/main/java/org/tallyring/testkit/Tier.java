@@ -5,7 +5,7 @@ public final class Tier {
 
   /**
    * Slow tests that need no other program: those that start ZooKeeper, bookies or a standalone, or
-   * wait for a real timeout. The profile also runs the untagged tests.
+   * wait for a real timeout.
    */
   public static final String EXTENDED = "extended";
 
