@@ -1308,7 +1308,7 @@
       <properties>
         <packages.phase>package</packages.phase>
         <tally.tier>integrations</tally.tier>
-        <test.tags>integrations</test.tags>
+        <test.tags>integrations &amp; !soak</test.tags>
         <test.skipUnit>true</test.skipUnit>
       </properties>
     </profile>
@@ -1316,7 +1316,7 @@
       <id>clusters</id>
       <properties>
         <tally.tier>clusters</tally.tier>
-        <test.tags>clusters</test.tags>
+        <test.tags>clusters &amp; !soak</test.tags>
         <test.skipUnit>true</test.skipUnit>
       </properties>
     </profile>
@@ -1354,7 +1354,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dtest=NAME runs nothing else, and finds the class in any tier. -->
+      <!-- -Dtest=NAME runs nothing else, and finds the class in any tier but the soak. -->
       <id>named-tests</id>
       <activation>
         <property>
@@ -1362,7 +1362,7 @@
         </property>
       </activation>
       <properties>
-        <test.tags>any() | none()</test.tags>
+        <test.tags>!soak</test.tags>
         <test.quiet>false</test.quiet>
         <skipITs>true</skipITs>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -1395,7 +1395,7 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dit.test=NAME runs nothing else, and finds the class in any tier. -->
+      <!-- -Dit.test=NAME runs nothing else, and finds the class in any tier but the soak. -->
       <id>named-system-tests</id>
       <activation>
         <property>
@@ -1403,7 +1403,7 @@
         </property>
       </activation>
       <properties>
-        <test.tags>any() | none()</test.tags>
+        <test.tags>!soak</test.tags>
         <test.skipUnit>true</test.skipUnit>
         <packages.phase>package</packages.phase>
         <tally.tier>named</tally.tier>

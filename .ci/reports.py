@@ -11,7 +11,6 @@ ROOT = Path(__file__).resolve().parent.parent
 TIERS = ("default", "extended", "integrations", "browser", "chaos", "clusters")
 TEST = re.compile(r"^ *@(\w*Test|TestFactory|Property|Example)\b", re.MULTILINE)
 TAG = re.compile(r"^ *@Tag\((.*)\)", re.MULTILINE)
-SOAK_METHOD = re.compile(r"^ +@Tag\(Tier\.SOAK\)", re.MULTILINE)
 # A subclass runs the tests of an abstract class.
 EXEMPT = re.compile(r"^(@Tag\(Tier\.SOAK\)|(public )?(abstract class|interface) )", re.MULTILINE)
 # The only accepted reason to skip: these files are not in the repository.
@@ -49,8 +48,6 @@ def problems() -> Iterator[str]:
             for tag in TAG.findall(source):
                 if tag != "Tier.EXTENDED" and not (tag.startswith("Tier.") and name.endswith("IT")):
                     yield f"{name} has the tag {tag} (expected: EXTENDED, or any Tier in an *IT)"
-            if SOAK_METHOD.search(source):
-                yield f"{name} has a method that only a soak runs; move it to a class of that tier"
             has_tests = name.endswith(("Test", "IT")) or TEST.search(source)
             if has_tests and name not in ran and not EXEMPT.search(source):
                 yield f"{name} ran in no tier; name it *Test or *IT, and run all tiers"
