@@ -14,7 +14,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
 /** A full disk rejects writes with the cause, serves reads, and is freed by a deletion. */
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.INTEGRATIONS)
 final class FullDiskIT extends FullDiskScenario {
 
   @RegisterExtension static final Processes processes = new Processes();

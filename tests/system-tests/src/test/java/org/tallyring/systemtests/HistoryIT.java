@@ -31,7 +31,7 @@ import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
 /** A standalone with so little heap that it flushes event ids and counts several times. */
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.INTEGRATIONS)
 final class HistoryIT {
 
   private static final int EVENTS = 250_000;

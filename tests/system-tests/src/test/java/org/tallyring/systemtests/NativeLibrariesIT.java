@@ -16,7 +16,7 @@ import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 
 /** Native libraries load although the temporary directory is mounted with {@code noexec}. */
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.INTEGRATIONS)
 final class NativeLibrariesIT {
 
   @RegisterExtension static final Processes processes = new Processes();

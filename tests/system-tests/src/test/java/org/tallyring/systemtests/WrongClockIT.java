@@ -29,7 +29,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
 /** Steps the wall clock of a real standalone. */
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.INTEGRATIONS)
 final class WrongClockIT {
 
   private static final int KEYS = 200;

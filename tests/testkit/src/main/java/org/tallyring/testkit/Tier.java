@@ -15,7 +15,7 @@ public final class Tier {
    */
   public static final String INTEGRATIONS = "integrations";
 
-  /** Tests that inject faults into server processes, or that grow or upgrade a cluster. */
+  /** Tests of several server processes, which need both cores: faults, growth and upgrades. */
   public static final String CLUSTERS = "clusters";
 
   /** Runs that are too long for CI. */

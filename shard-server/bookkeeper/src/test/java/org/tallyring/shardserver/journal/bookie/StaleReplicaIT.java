@@ -54,7 +54,7 @@ import org.tallyring.testkit.Tier;
 
 /** Uses BookKeeper's plain client, as auto-recovery and the shards of the previous release do. */
 @SuppressWarnings("try") // BookKeeper declares InterruptedException on close.
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.EXTENDED)
 final class StaleReplicaIT {
 
   private static final byte[] PASSWORD = {};
