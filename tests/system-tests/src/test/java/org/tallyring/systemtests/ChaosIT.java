@@ -25,8 +25,8 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * A short chaos run on three nodes: kills the controller, then injects brief faults in an order
- * that the seed determines. {@link LongChaosIT} has the other faults.
+ * A short chaos run on three nodes: kills the controller, injects brief faults in an order that the
+ * seed determines, and ends with a gray fault. {@link LongChaosIT} has the other faults.
  */
 @Tag(Tier.CLUSTERS)
 final class ChaosIT {
@@ -78,6 +78,7 @@ final class ChaosIT {
                   .containsPattern(
                       "failover of shard-.: voted at .* planned at .* served at \\d+ ms"));
       run.injectEach(BRIEF_FAULTS);
+      run.inject(Fault.CUT_SHARD_FROM_PEERS);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
       partial.finish();
       single.finish();

@@ -19,8 +19,11 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
-/** Moves a cluster of separate processes to three nodes, by the steps in docs/guides/roles.md. */
-@Tag(Tier.CLUSTERS)
+/**
+ * Moves a cluster of separate processes to three nodes, by the steps in docs/guides/roles.md.
+ * {@code GrowingDrillIT} uses the same settings to adopt the data of a standalone.
+ */
+@Tag(Tier.SOAK)
 final class MoveToNodesIT {
 
   @RegisterExtension static final Processes processes = new Processes();

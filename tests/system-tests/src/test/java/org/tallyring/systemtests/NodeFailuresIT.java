@@ -90,7 +90,9 @@ final class NodeFailuresIT {
     assertThat(cluster.role(bookie).stderr()).contains("disk of bookie " + bookie + " is stale");
   }
 
+  /** {@code EnsembleZooKeeperTest} checks this election without processes. */
   @Test
+  @Tag(Tier.SOAK)
   void aStaleAndALaggingVoterWaitForTheThird() {
     MachineDisk disk = new MachineDisk(cluster, "bookie-3");
     Path copy = disk.copy();

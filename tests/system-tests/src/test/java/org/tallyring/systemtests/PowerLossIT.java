@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -127,12 +128,6 @@ final class PowerLossIT {
   }
 
   @Test
-  void newNodesSurvive() throws IOException {
-    assertDurable("init cluster DISK/cluster --ranges=4 --port=" + port + " " + NODES);
-    cutUnderWrites(() -> awaitReady(node(1), node(2), node(3)));
-  }
-
-  @Test
   void newSeparateServersSurvive() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --shards=1 --bookies=2 --port=" + port);
     cutUnderWrites(() -> {
@@ -142,7 +137,9 @@ final class PowerLossIT {
     });
   }
 
+  /** {@code GrowingDrillIT} grows a standalone without a power cut. */
   @Test
+  @Tag(Tier.SOAK)
   void aGrownStandaloneSurvives() throws IOException {
     TallyProcess standalone = standalone();
     awaitReady(standalone);
@@ -155,12 +152,14 @@ final class PowerLossIT {
   }
 
   @Test
-  void aNodeWithAReplacedDiskSurvives() throws IOException {
+  void newNodesSurviveAndSoDoesOneWithAReplacedDisk() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --port=" + port + " " + NODES);
-    TallyProcess lost = node(3);
-    awaitReady(node(1), node(2), lost);
-    assertCount();
-    lost.kill9();
+    AtomicReference<TallyProcess> third = new AtomicReference<>();
+    cutUnderWrites(() -> {
+      third.set(node(3));
+      awaitReady(node(1), node(2), third.get());
+    });
+    third.get().kill9();
     MoreFiles.deleteRecursively(onDisk("cluster/data/node-3"));
     Tally tally = new Tally(processes, address);
     // It is rejected until the bookie's session has expired.
@@ -168,7 +167,8 @@ final class PowerLossIT {
     awaitReady(node(3));
     disk.cut();
 
-    cutUnderWrites(() -> awaitReady(node(1), node(2), node(3)));
+    awaitReady(node(1), node(2), node(3));
+    assertCount();
   }
 
   /** Starts servers, and starts them again after each cut. */

@@ -26,17 +26,15 @@ import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
 
 /**
- * Adds a shard to three and drains one under load; a soak scales to five and down to two. Checks
- * how many ranges move, how balanced the shards are, and that every increment counts once.
+ * Scales from three shards to five and down to two under load. Checks how many ranges move, how
+ * balanced the shards are, and that every increment counts once. {@link OperatedClusterIT} adds and
+ * removes one node.
  */
-@Tag(Tier.CLUSTERS)
+@Tag(Tier.SOAK)
 final class ScaleIT {
 
   private static final List<Fault> STEPS =
-      Tier.isSoak()
-          ? List.of(
-              Fault.SCALE_OUT, Fault.SCALE_OUT, Fault.SCALE_IN, Fault.SCALE_IN, Fault.SCALE_IN)
-          : List.of(Fault.SCALE_OUT, Fault.SCALE_IN);
+      List.of(Fault.SCALE_OUT, Fault.SCALE_OUT, Fault.SCALE_IN, Fault.SCALE_IN, Fault.SCALE_IN);
 
   private static final String NAMESPACE = "shop";
   private static final double MAX_IMBALANCE = 1.1;
