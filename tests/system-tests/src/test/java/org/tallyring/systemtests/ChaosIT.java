@@ -50,7 +50,9 @@ final class ChaosIT {
   private static final Duration GAP_MARGIN = Duration.ofSeconds(15);
 
   private static final String NAMESPACE = "shop";
-  private static final int PER_SECOND = 1_000;
+
+  /** More would saturate two slow cores, on which a restart then takes over a minute. */
+  private static final int PER_SECOND = 500;
 
   @RegisterExtension static final Processes processes = new Processes();
 

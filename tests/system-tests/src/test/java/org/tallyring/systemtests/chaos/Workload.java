@@ -37,14 +37,8 @@ import org.tallyring.topology.range.RangeTable;
  */
 public final class Workload implements AutoCloseable {
 
-  private static final int TICK_MILLIS = 10;
   private static final int READ_MILLIS = 100;
   private static final int BURST_MILLIS = 500;
-
-  /** A light load comes in bursts: batches cost the CPU time that a restarted server needs. */
-  private static final int LIGHT_TICK_MILLIS = 500;
-
-  private static final int MAX_LIGHT_PER_SECOND = 200;
 
   /** Reads go to this many of the hottest keys. */
   private static final int READ_KEYS = 50;
@@ -109,7 +103,7 @@ public final class Workload implements AutoCloseable {
     clients = List.of(client(target, namespace, DEADLINE), client(target, namespace, DEADLINE));
     reader = client(target, namespace, READ_DEADLINE);
     readRandom = new Random(seed);
-    tickMillis = perSecond <= MAX_LIGHT_PER_SECOND ? LIGHT_TICK_MILLIS : TICK_MILLIS;
+    tickMillis = tickMillis(perSecond);
     perTick = perSecond * tickMillis / 1_000;
     gaps = new WriteGaps(ranges);
     acknowledgedByRange = new AtomicLongArray(ranges);
@@ -137,6 +131,14 @@ public final class Workload implements AutoCloseable {
             readCheck,
             rankingCheck,
             seed);
+  }
+
+  /** A light load comes in bursts: batches cost the CPU time that a restarted server needs. */
+  private static int tickMillis(int perSecond) {
+    if (perSecond <= 200) {
+      return 500;
+    }
+    return perSecond <= 500 ? 100 : 10;
   }
 
   /** Creates the namespace and starts the load. */
