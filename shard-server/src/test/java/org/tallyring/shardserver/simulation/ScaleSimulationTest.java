@@ -2,13 +2,16 @@ package org.tallyring.shardserver.simulation;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.testkit.Seed;
 import org.tallyring.testkit.Tier;
@@ -26,8 +29,13 @@ final class ScaleSimulationTest {
     }
   }
 
+  static Stream<Arguments> sizes() {
+    return Stream.of(arguments(3, 64), arguments(30, 256), arguments(100, 1024))
+        .limit(Tier.isSoak() ? 3 : 2);
+  }
+
   @ParameterizedTest
-  @CsvSource({"3, 64", "30, 256", "100, 1024"})
+  @MethodSource("sizes")
   void workGrowsNoFasterThanTheCluster(int shards, int ranges) {
     Simulations.run(
         Seed.get(),

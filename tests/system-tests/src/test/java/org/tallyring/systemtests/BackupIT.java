@@ -21,7 +21,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
 /** Takes snapshots during writes, and restores them in place, from a file and from a backup. */
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.EXTENDED)
 final class BackupIT {
 
   private static final DataSet SET =

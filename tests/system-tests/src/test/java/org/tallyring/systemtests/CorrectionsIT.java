@@ -41,7 +41,7 @@ import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
 /** Corrections of flushed data, while ranges are handed off and while the cluster is killed. */
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.EXTENDED)
 final class CorrectionsIT {
 
   private static final Instant FIRST = Instant.parse("2026-01-01T00:00:00Z");

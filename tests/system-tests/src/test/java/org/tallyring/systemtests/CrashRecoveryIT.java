@@ -24,7 +24,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
 /** Gives a standalone several kinds of state, kills it once, and checks each after the restart. */
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.EXTENDED)
 final class CrashRecoveryIT {
 
   private static final String UNREADABLE_LEDGER = "/ledgers/00/0000/L9999";

@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -34,6 +37,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -71,13 +75,17 @@ import org.tallyring.testkit.Waits;
 /**
  * Sends the bodies that take the most heap per byte to every RPC and every REST route of a server
  * with a small heap. Each shape starts at the size limit, and shrinks until the server decodes it.
+ *
+ * <p>All calls pass the same gate, so only a soak sends every shape to each. Otherwise each shape
+ * goes to one RPC of each port, and the routes that ingest nothing take turns.
  */
 @Tag(Tier.INTEGRATIONS)
 final class ExpansiveRequestsIT {
 
   private static final int MAX_BODY_BYTES = 8 << 20;
+  private static final String INGEST_ROUTES = "/v1/(track|batch|b|.*/events|.*/attributes)";
 
-  private static final List<ServiceDescriptor> SERVICES =
+  private static final List<ServiceDescriptor> PUBLIC_SERVICES =
       List.of(
           HealthGrpc.getServiceDescriptor(),
           ServerReflectionGrpc.getServiceDescriptor(),
@@ -86,9 +94,9 @@ final class ExpansiveRequestsIT {
           QueryServiceGrpc.getServiceDescriptor(),
           ReadRoundServiceGrpc.getServiceDescriptor(),
           TopologyServiceGrpc.getServiceDescriptor(),
-          AdminServiceGrpc.getServiceDescriptor(),
-          RangeServiceGrpc.getServiceDescriptor(),
-          ScanServiceGrpc.getServiceDescriptor());
+          AdminServiceGrpc.getServiceDescriptor());
+  private static final List<ServiceDescriptor> SHARD_SERVICES =
+      List.of(RangeServiceGrpc.getServiceDescriptor(), ScanServiceGrpc.getServiceDescriptor());
 
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
       new MethodDescriptor.Marshaller<>() {
@@ -141,23 +149,33 @@ final class ExpansiveRequestsIT {
   void everyRpcResponds(boolean atShard) {
     ManagedChannel channel = channel(atShard);
     try {
-      for (ServiceDescriptor service : SERVICES) {
+      for (ServiceDescriptor service : services(atShard)) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           var requests = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
           Descriptor type =
               ((Message) Objects.requireNonNull(requests.getMessagePrototype()))
                   .getDescriptorForType();
-          shapes(type, 2)
-              .forEach((shape, body) ->
-                  shrinkUntilAccepted(
-                      shape,
-                      MethodPolicies.of(method).maxBytes() - 64,
-                      size -> isTooLarge(channel, method, body.apply(size))));
+          Map<String, IntFunction<ByteString>> shapes = shapes(type, 2);
+          if (!Tier.isSoak()) {
+            shapes.keySet().removeAll(accepted.keySet());
+          }
+          shapes.forEach((shape, body) ->
+              shrinkUntilAccepted(
+                  shape,
+                  MethodPolicies.of(method).maxBytes() - 64,
+                  size -> isTooLarge(channel, method, body.apply(size))));
         }
       }
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  private static Iterable<ServiceDescriptor> services(boolean atShard) {
+    if (Tier.isSoak()) {
+      return Iterables.concat(PUBLIC_SERVICES, SHARD_SERVICES);
+    }
+    return atShard ? SHARD_SERVICES : PUBLIC_SERVICES;
   }
 
   private static ManagedChannel channel(boolean atShard) {
@@ -263,16 +281,19 @@ final class ExpansiveRequestsIT {
                 "nested", size -> "[" + "{\"\":[[]]},".repeat(size / 10 - 1) + "0]",
                 "numbers", size -> "1\n".repeat(size / 2),
                 "strings", size -> "{\"key\":[" + "\"a\",".repeat(size / 4 - 4) + "0]}"));
+    Iterator<String> turns = Iterators.cycle(shapes.keySet());
     try (HttpClient client = HttpClient.newHttpClient()) {
       for (var path : server.api().get("/openapi.json").body().path("paths").properties()) {
         for (String method : List.of("post", "put", "patch")) {
           if (path.getValue().has(method)) {
             String target = path.getKey().replace("{route}", "b").replaceAll("\\{\\w+}", "default");
-            shapes.forEach((shape, body) ->
-                shrinkUntilAccepted(
-                    shape,
-                    MAX_BODY_BYTES,
-                    size -> status(client, method, target, body.apply(size)) == 413));
+            boolean takesAll = Tier.isSoak() || target.matches(INGEST_ROUTES);
+            Maps.filterKeys(shapes, takesAll ? _ -> true : turns.next()::equals)
+                .forEach((shape, body) ->
+                    shrinkUntilAccepted(
+                        shape,
+                        MAX_BODY_BYTES,
+                        size -> status(client, method, target, body.apply(size)) == 413));
           }
         }
       }
@@ -280,8 +301,7 @@ final class ExpansiveRequestsIT {
   }
 
   private int status(HttpClient client, String method, String target, String body) {
-    boolean gzip =
-        random.nextBoolean() && target.matches("/v1/(track|batch|b|.*/events|.*/attributes)");
+    boolean gzip = random.nextBoolean() && target.matches(INGEST_ROUTES);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (OutputStream output = gzip ? new GZIPOutputStream(bytes) : bytes) {
       output.write(body.getBytes(US_ASCII));

@@ -30,11 +30,15 @@ import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.WindowLevel;
 
-/** A standalone with so little heap that it flushes event ids and counts several times. */
-@Tag(Tier.INTEGRATIONS)
+/**
+ * A standalone that flushes event ids and counts several times: because of a small head, or in a
+ * soak because of a small heap.
+ */
+@Tag(Tier.EXTENDED)
 final class HistoryIT {
 
-  private static final int EVENTS = 250_000;
+  private static final int EVENTS = Tier.isSoak() ? 250_000 : 60_000;
+  private static final int SECONDS = 250_000;
   private static final int THIRD = 20_000;
   private static final int KEYS = 2_000;
   private static final long FIRST_MILLIS = 1_767_225_600_000L;
@@ -49,7 +53,10 @@ final class HistoryIT {
   @Test
   void flushedStateSurvivesAHandOffAKillAndABackup() throws IOException {
     Path events = generate();
-    try (Standalone cluster = Standalone.withHeap(processes, "128m")) {
+    try (Standalone cluster =
+        Tier.isSoak()
+            ? Standalone.withHeap(processes, "128m")
+            : Standalone.withHeadBytes(processes, 256 << 10)) {
       Tally tally = cluster.tally();
       assertThat(replay(tally, events, "shop")).isEqualTo(new ReplayTotals(EVENTS, 0, 0));
       importThroughFaults(cluster, Files.readAllLines(events).subList(0, 1 + 3 * THIRD));
@@ -97,12 +104,13 @@ final class HistoryIT {
     assertCountries(cluster, "resent", expected);
   }
 
-  /** One event per second; 10% are up to a day late. */
+  /** The events span almost three days; 10% are up to a day late. */
   private Path generate() throws IOException {
     Random random = new Random(41);
     List<String> lines = new ArrayList<>(List.of("key,time,id,country"));
     for (int i = 0; i < EVENTS; i++) {
-      int second = random.nextInt(10) == 0 ? Math.max(0, i - random.nextInt(86_400)) : i;
+      int sent = i * (SECONDS / EVENTS);
+      int second = random.nextInt(10) == 0 ? Math.max(0, sent - random.nextInt(86_400)) : sent;
       String key = "key-" + random.nextInt(KEYS);
       String country = "c" + random.nextInt(20);
       lines.add(

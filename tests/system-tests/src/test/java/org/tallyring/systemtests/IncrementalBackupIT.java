@@ -32,7 +32,7 @@ import org.tallyring.testkit.Tier;
 /**
  * Backs up a cluster with history files twice, and restores both backups with another range count.
  */
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.EXTENDED)
 final class IncrementalBackupIT {
 
   private static final long FIRST_MILLIS = 1_767_225_600_000L;

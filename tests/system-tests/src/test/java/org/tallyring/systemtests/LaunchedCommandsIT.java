@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
@@ -23,8 +24,9 @@ import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Tier;
 
 /**
- * Runs one success and one failure of every command through the launcher of the unpacked
- * distribution, with the launcher's own JVM flags. Other tests bypass or replace those.
+ * Runs one success and one failure of commands through the launcher of the unpacked distribution,
+ * with the launcher's own JVM flags. Other tests bypass or replace those. A soak runs every
+ * command.
  */
 @Tag(Tier.INTEGRATIONS)
 final class LaunchedCommandsIT {
@@ -55,7 +57,7 @@ final class LaunchedCommandsIT {
   }
 
   /** Each needs only the data of {@link #unpackAndStart}. */
-  static final List<Command> COMMANDS =
+  private static final List<Command> COMMANDS =
       List.of(
           // It also runs as the cluster of this test.
           Command.costly("standalone", "--data clicks.csv --port $PORT"),
@@ -150,8 +152,14 @@ final class LaunchedCommandsIT {
         .containsExactlyInAnyOrderElementsOf(COMMANDS.stream().map(Command::name).toList());
   }
 
+  /** One command for each set of JVM flags in the launcher. */
+  static Stream<Command> commands() {
+    String flagSets = "standalone|node|shard-server|bookie|export|backup|restore|bench|top|init";
+    return COMMANDS.stream().filter(command -> Tier.isSoak() || command.name().matches(flagSets));
+  }
+
   @ParameterizedTest
-  @FieldSource("COMMANDS")
+  @MethodSource("commands")
   void aCommandSucceedsAndFailsWithoutAStackTrace(Command command) throws IOException {
     TallyProcess failing = start("exec tally " + command.name() + " " + command.failure());
     assertThat(failing.awaitExit(TIMEOUT)).as(failing.stderr()).isIn(1, 2);

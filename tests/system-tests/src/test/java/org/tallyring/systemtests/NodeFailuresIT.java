@@ -60,8 +60,12 @@ final class NodeFailuresIT {
     EventArchiveScenario.run(processes, cluster);
   }
 
-  /** Last, because it leaves a node dead. */
+  /**
+   * Last, because it leaves a node dead. {@link ChaosIT} also requires that no fault fires a rule
+   * for drops.
+   */
   @Test
+  @Tag(Tier.SOAK)
   @Order(Integer.MAX_VALUE)
   void aStopOfTheTrafficFiresOnceAndADeadNodeDoesNot() {
     DropAlertScenario.run(cluster);

@@ -17,7 +17,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 import org.tallyring.testkit.Waits;
 
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.EXTENDED)
 final class StandaloneStopIT {
   private static final String EVENT = "{\"metric\":\"clicks\",\"key\":\"a\"}";
 

@@ -15,7 +15,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
 /** Backs up more namespaces than one call carries, and restores them in place. */
-@Tag(Tier.INTEGRATIONS)
+@Tag(Tier.EXTENDED)
 final class TenantBackupIT {
 
   private static final long FIRST_MILLIS = 1_767_225_600_000L;

@@ -33,6 +33,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.client.Increment;
 import org.tallyring.client.MetricOptions;
@@ -47,6 +48,7 @@ import org.tallyring.systemtests.driver.SchemaRegistryStub;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 
 /** Scenarios for Kafka topics and their readers. Each case has its own topic and namespace. */
 abstract class TopicCases {
@@ -516,9 +518,13 @@ abstract class TopicCases {
     }
   }
 
+  static List<String> decimalMarks() {
+    return Tier.isSoak() ? List.of("", "point", "comma") : List.of("", "comma");
+  }
+
   /** Without a decimal mark, a file has the evidence of its other rows, and a message has none. */
   @ParameterizedTest
-  @ValueSource(strings = {"", "point", "comma"})
+  @MethodSource("decimalMarks")
   void ordersCountTheSameInEveryLocaleAndFormatOrAreRejected(String mark, @TempDir Path directory)
       throws IOException, SQLException {
     String name = "locales" + mark;

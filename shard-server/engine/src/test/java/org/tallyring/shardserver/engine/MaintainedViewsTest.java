@@ -25,6 +25,7 @@ import org.tallyring.shardserver.engine.query.RangeView;
 import org.tallyring.shardserver.engine.query.ViewReads;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.testkit.Seed;
+import org.tallyring.testkit.Tier;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -90,7 +91,7 @@ class MaintainedViewsTest {
   void spansFollowLateAndNegativeIncrementsAndSlideOverFilesWithoutAScan() {
     FlushingEngine owner = engine(CLICKS);
     write(owner, CLICKS, 1_000, 1_000, this::country);
-    for (int step = 0; step < 300; step++) {
+    for (int step = 0; step < (Tier.isSoak() ? 300 : 100); step++) {
       write(owner, CLICKS, 1 + random.nextInt(8), 1_200, this::country);
       now += MINUTE * new int[] {0, 0, 0, 0, -1, 1, 1, 2}[random.nextInt(8)];
       if (step % 40 == 0) {

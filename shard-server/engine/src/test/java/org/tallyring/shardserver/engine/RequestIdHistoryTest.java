@@ -24,6 +24,7 @@ import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.testkit.Tier;
 
 /** Request ids that a flush has moved to history files. */
 class RequestIdHistoryTest {
@@ -106,15 +107,18 @@ class RequestIdHistoryTest {
 
   /**
    * One of 64 ranges gets 156 of 10,000 calls a second, and 1/512 of a heap of 1 GiB as its head.
+   * Outside a soak, both are a sixth of that.
    */
   @Test
   void twoHoursOfCallsLeaveTheHeapFlatAndTheLastHourKnown() {
-    int perMinute = 156 * 60;
-    long headBytes = 2 << 20;
+    int divisor = Tier.isSoak() ? 1 : 6;
+    int perMinute = 156 * 60 / divisor;
+    long headBytes = (2 << 20) / divisor;
     FlushingEngine owner = new FlushingEngine(1);
     for (int minute = 0; minute < 120; minute++) {
       for (int i = 0; i < perMinute; i++) {
-        owner.apply(request(randomId(minute * perMinute + i), NOON + minute * MINUTE + i * 6L));
+        long millis = NOON + minute * MINUTE + i * 6L * divisor;
+        owner.apply(request(randomId(minute * perMinute + i), millis));
       }
       if (owner.engine.history().headBytes() >= headBytes) {
         owner.flush();

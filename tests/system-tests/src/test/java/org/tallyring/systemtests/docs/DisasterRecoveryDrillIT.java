@@ -12,8 +12,11 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Tier;
 
-/** Executes the disaster-recovery runbook. */
-@Tag(Tier.INTEGRATIONS)
+/**
+ * Executes the disaster-recovery runbook. Outside a soak, {@code ShardLifecycleIT} has its stale
+ * ZooKeeper, and {@code IncrementalBackupIT} and {@code BackupIT} have its restores.
+ */
+@Tag(Tier.SOAK)
 final class DisasterRecoveryDrillIT {
 
   @RegisterExtension static final Processes processes = new Processes();

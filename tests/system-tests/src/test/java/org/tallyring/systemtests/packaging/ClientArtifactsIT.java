@@ -99,7 +99,7 @@ final class ClientArtifactsIT {
 
   static Stream<Combination> combinations() throws IOException {
     List<Combination> table = new ArrayList<>();
-    for (Platform platform : Platform.values()) {
+    for (Platform platform : Platform.tested()) {
       String remedy =
           switch (platform) {
             case TOO_OLD_GRPC -> "1.70.0 or later";

@@ -1,5 +1,9 @@
 package org.tallyring.systemtests.packaging;
 
+import java.util.EnumSet;
+import java.util.Set;
+import org.tallyring.testkit.Tier;
+
 /** The BOMs that decide the versions of an application's libraries. */
 enum Platform {
   NO_BOM(""),
@@ -18,5 +22,13 @@ enum Platform {
 
   Platform(String boms) {
     this.boms = boms;
+  }
+
+  /** Only a soak tries the versions between the minimum and the newest of each BOM. */
+  static Set<Platform> tested() {
+    return Tier.isSoak()
+        ? EnumSet.allOf(Platform.class)
+        : EnumSet.complementOf(
+            EnumSet.of(SPRING_BOOT_3_5, SPRING_BOOT_4_1, GOOGLE_CLOUD_A_YEAR_OLD));
   }
 }

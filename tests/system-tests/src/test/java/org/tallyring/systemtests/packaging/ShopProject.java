@@ -122,7 +122,7 @@ final class ShopProject {
 
   private static void writePlatforms(Path directory) throws IOException {
     StringBuilder modules = new StringBuilder();
-    for (Platform platform : Platform.values()) {
+    for (Platform platform : Platform.tested()) {
       for (Artifact artifact : Artifact.values()) {
         String name = module(platform, artifact);
         modules.append("<module>").append(name).append("</module>");

@@ -56,7 +56,7 @@ final class DifferentialIT {
 
   private static final long SEED = Seed.get();
   private static final int QUERIES =
-      Integer.getInteger("tally.queries", Tier.isSoak() ? 2_000 : 700);
+      Integer.getInteger("tally.queries", Tier.isSoak() ? 2_000 : 400);
 
   @RegisterExtension static final Processes processes = new Processes();
 

@@ -61,7 +61,7 @@ import org.tallyring.testkit.Tier;
 @Tag(Tier.INTEGRATIONS)
 final class ImportModelIT {
 
-  private static final int ROUNDS = Tier.isSoak() ? 60 : 2;
+  private static final int ROUNDS = Tier.isSoak() ? 60 : 1;
   private static final int HOURS = 48;
   private static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
   private static final List<String> KEYS = IntStream.range(0, 12).mapToObj(i -> "k" + i).toList();
