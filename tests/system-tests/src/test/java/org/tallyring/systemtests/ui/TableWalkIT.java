@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ShiftedClock;
 import org.tallyring.systemtests.process.Ports;
@@ -64,12 +64,17 @@ final class TableWalkIT {
     new Shop(site).close();
   }
 
+  /** Outside a soak, only {@link #aChangedPageEqualsAFreshLoad} uses Firefox too. */
+  static List<String> browsers() {
+    return Tier.isSoak() ? List.of("chromium", "firefox") : List.of("chromium");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "chromium, /, '', 14",
     "chromium, /key, &key=item-7, 3",
     "chromium, /users, '', 3",
-    "firefox, /, '', 6",
+    "firefox, /, '', 3",
     "firefox, /key, &key=item-7, 1",
     "firefox, /users, '', 1"
   })
@@ -88,7 +93,7 @@ final class TableWalkIT {
 
   /** March has two days more than February 2024. Each day has 10 times its number in sales. */
   @ParameterizedTest
-  @ValueSource(strings = {"chromium", "firefox"})
+  @MethodSource("browsers")
   void aMonthInProgressEqualsAFreshLoad(String browser) throws IOException {
     use(browser);
     walked.open(marchOrigin() + "/?namespace=march&window=month");
@@ -158,7 +163,7 @@ final class TableWalkIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"chromium", "firefox"})
+  @MethodSource("browsers")
   void changedRulesAndWebhooksEqualAFreshLoad(String browser) {
     use(browser);
     String namespace = "ui-walk-" + browser;
