@@ -1384,7 +1384,7 @@
                   <rules>
                     <evaluateBeanshell>
                       <condition>${test.selection.check}("${test}")</condition>
-                      <message>-Dtest=${test}: a name has matched no test. Check its spelling, and the modules in -pl</message>
+                      <message>-Dtest=${test}: a name has matched no test. Check its spelling, and the modules in -pl. A soak test needs -Psoak</message>
                     </evaluateBeanshell>
                   </rules>
                 </configuration>
@@ -1427,7 +1427,7 @@
                   <rules>
                     <evaluateBeanshell>
                       <condition>${test.selection.check}("${it.test}")</condition>
-                      <message>-Dit.test=${it.test}: a name has matched no test. Check its spelling, and the modules in -pl</message>
+                      <message>-Dit.test=${it.test}: a name has matched no test. Check its spelling, and the modules in -pl. A soak test needs -Psoak</message>
                     </evaluateBeanshell>
                   </rules>
                 </configuration>

@@ -78,13 +78,12 @@ final class ImageIT {
   }
 
   /**
-   * Runs the security jobs. The soak then builds one mixed cluster: the first process of each role
-   * comes from the compose file, the second from the chart. Two of three ZooKeeper servers form a
-   * quorum; the third does not resolve. Only the chart's aggregator runs, because the compose
-   * file's has the same settings.
+   * Builds one mixed cluster: the first process of each role comes from the compose file, the
+   * second from the chart. Two of three ZooKeeper servers form a quorum; the third does not
+   * resolve. Only the chart's aggregator runs, because the compose file's has the same settings.
    */
   @Test
-  void theContainersOfComposeAndChartWorkTogether() throws Exception {
+  void composeAndChartContainersFormAWorkingCluster() throws Exception {
     for (int number = 1; number <= 2; number++) {
       hosts.name(number, "zookeeper-" + number, pod("zookeeper", number));
     }
@@ -94,9 +93,6 @@ final class ImageIT {
     hosts.name(22, pod("shard", 2), "shop-shard" + DOMAIN);
     hosts.writeTo(directory.resolve(HOSTS));
     createSecurityFiles();
-    if (!Tier.isSoak()) {
-      return;
-    }
 
     startBoth("zookeeper", 1);
     awaitAll();

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Maps;
+import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -77,7 +79,7 @@ import org.tallyring.testkit.Waits;
  * with a small heap. Each shape starts at the size limit, and shrinks until the server decodes it.
  *
  * <p>All calls pass the same gate, so only a soak sends every shape to each. Otherwise each shape
- * goes to one RPC of each port, and the routes that ingest nothing take turns.
+ * goes to one RPC per port and size limit, and the routes that ingest nothing take turns.
  */
 @Tag(Tier.INTEGRATIONS)
 final class ExpansiveRequestsIT {
@@ -147,6 +149,7 @@ final class ExpansiveRequestsIT {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void everyRpcResponds(boolean atShard) {
+    SetMultimap<Integer, String> sent = HashMultimap.create();
     ManagedChannel channel = channel(atShard);
     try {
       for (ServiceDescriptor service : services(atShard)) {
@@ -155,15 +158,14 @@ final class ExpansiveRequestsIT {
           Descriptor type =
               ((Message) Objects.requireNonNull(requests.getMessagePrototype()))
                   .getDescriptorForType();
+          int limit = MethodPolicies.of(method).maxBytes() - 64;
           Map<String, IntFunction<ByteString>> shapes = shapes(type, 2);
           if (!Tier.isSoak()) {
-            shapes.keySet().removeAll(accepted.keySet());
+            shapes.keySet().removeIf(shape -> !sent.put(limit, shape));
           }
           shapes.forEach((shape, body) ->
               shrinkUntilAccepted(
-                  shape,
-                  MethodPolicies.of(method).maxBytes() - 64,
-                  size -> isTooLarge(channel, method, body.apply(size))));
+                  shape, limit, size -> isTooLarge(channel, method, body.apply(size))));
         }
       }
     } finally {
@@ -193,7 +195,7 @@ final class ExpansiveRequestsIT {
     for (FieldDescriptor field : type.getFields()) {
       int number = field.getNumber();
       if (field.isPackable()) {
-        shapes.put("packed " + number, size -> wrap(number, ByteString.copyFrom(new byte[size])));
+        shapes.put(field.getFullName(), size -> wrap(number, ByteString.copyFrom(new byte[size])));
       } else if (field.isRepeated()) {
         shapes.put(field.getFullName(), size -> repeat(wrap(number, ByteString.EMPTY), size));
       } else if (field.getType() == FieldDescriptor.Type.MESSAGE && depth > 1) {

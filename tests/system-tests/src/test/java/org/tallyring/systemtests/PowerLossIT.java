@@ -167,8 +167,12 @@ final class PowerLossIT {
     awaitReady(node(3));
     disk.cut();
 
-    awaitReady(node(1), node(2), node(3));
-    assertCount();
+    if (Tier.isSoak()) {
+      cutUnderWrites(() -> awaitReady(node(1), node(2), node(3)));
+    } else {
+      awaitReady(node(1), node(2), node(3));
+      assertCount();
+    }
   }
 
   /** Starts servers, and starts them again after each cut. */

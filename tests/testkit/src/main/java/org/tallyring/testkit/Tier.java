@@ -10,8 +10,8 @@ public final class Tier {
   public static final String EXTENDED = "extended";
 
   /**
-   * Tests that need another program or their own standalone, and tests of the packages and of the
-   * manual's pages.
+   * Tests that need another program, root or a standalone with unusual settings, and tests of the
+   * packages and of the manual's pages.
    */
   public static final String INTEGRATIONS = "integrations";
 

@@ -28,7 +28,6 @@ enum Platform {
   static Set<Platform> tested() {
     return Tier.isSoak()
         ? EnumSet.allOf(Platform.class)
-        : EnumSet.complementOf(
-            EnumSet.of(SPRING_BOOT_3_5, SPRING_BOOT_4_1, GOOGLE_CLOUD_A_YEAR_OLD));
+        : EnumSet.complementOf(EnumSet.of(SPRING_BOOT_4_1, GOOGLE_CLOUD_A_YEAR_OLD));
   }
 }
