@@ -21,7 +21,7 @@ import org.tallyring.testkit.Tier;
 
 /**
  * Moves a cluster of separate processes to three nodes, by the steps in docs/guides/roles.md.
- * {@code GrowingDrillIT} uses the same settings to adopt the data of a standalone.
+ * {@link PowerLossIT} uses the same settings to adopt the data of a standalone.
  */
 @Tag(Tier.SOAK)
 final class MoveToNodesIT {

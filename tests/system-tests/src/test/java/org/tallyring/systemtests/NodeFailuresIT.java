@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.systemtests.cluster.MachineDisk;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.process.Processes;
@@ -71,13 +71,10 @@ final class NodeFailuresIT {
     DropAlertScenario.run(cluster);
   }
 
-  /** Each costs two restarts of the cluster. */
-  static List<String> staleBookies() {
-    return Tier.isSoak() ? List.of("bookie-1", "bookie-2", "bookie-3") : List.of("bookie-3");
-  }
-
+  /** Each costs two restarts of the cluster. {@code StaleReplicaIT} needs no process. */
   @ParameterizedTest
-  @MethodSource("staleBookies")
+  @ValueSource(strings = {"bookie-1", "bookie-2", "bookie-3"})
+  @Tag(Tier.SOAK)
   void aRecentCopyAndOneFromBeforeTheLastRestartLoseNothing(String bookie) {
     MachineDisk disk = new MachineDisk(cluster, bookie);
     write();

@@ -127,7 +127,9 @@ final class PowerLossIT {
     assertDurable("init cluster DISK/cluster --from-standalone=DISK/data " + NODES);
   }
 
+  /** A node creates the directories of its ZooKeeper server and its bookie in the same way. */
   @Test
+  @Tag(Tier.SOAK)
   void newSeparateServersSurvive() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --shards=1 --bookies=2 --port=" + port);
     cutUnderWrites(() -> {
@@ -137,9 +139,7 @@ final class PowerLossIT {
     });
   }
 
-  /** {@code GrowingDrillIT} grows a standalone without a power cut. */
   @Test
-  @Tag(Tier.SOAK)
   void aGrownStandaloneSurvives() throws IOException {
     TallyProcess standalone = standalone();
     awaitReady(standalone);

@@ -267,8 +267,10 @@ final class ShardLifecycleIT {
     cluster.startAll();
   }
 
+  /** {@link ChaosIT} also checks quotas through hand-offs and failovers. */
   @Test
   @Order(5)
+  @Tag(Tier.SOAK)
   void quotasAreExactDuringAHandOffAndAFailover() {
     TallyringClient.Builder clients =
         TallyringClient.builder().servers(cluster.shardAddresses()).namespace("plans");

@@ -15,8 +15,11 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.testkit.Prerequisites;
 import org.tallyring.testkit.Tier;
 
-/** Runs the drill that grows a standalone to three nodes, loses them, and restores from S3. */
-@Tag(Tier.CLUSTERS)
+/**
+ * Runs the drill that grows a standalone to three nodes, loses them, and restores from S3. Outside
+ * a soak, {@code PowerLossIT} grows a standalone, and {@code ObjectStorageIT} has backups in S3.
+ */
+@Tag(Tier.SOAK)
 final class GrowingDrillIT {
 
   @RegisterExtension static final Processes processes = new Processes();
