@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.chaos.ChaosRun;
 import org.tallyring.systemtests.chaos.DecidingWrites;
@@ -51,11 +53,13 @@ final class ChaosIT {
 
   private static final String NAMESPACE = "shop";
 
-  /** More would saturate two slow cores, on which a restart then takes over a minute. */
+  /** At twice this rate, the write gaps on two slow cores come close to their bound. */
   private static final int PER_SECOND = 500;
 
   @RegisterExtension static final Processes processes = new Processes();
 
+  // It takes over 10 minutes on two slow cores.
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
   @Test
   void everyIncrementCountsOnceDespiteFaults() {
     long seed = Seed.get();
