@@ -12,13 +12,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -154,12 +154,12 @@ final class PowerLossIT {
   @Test
   void newNodesSurviveAndSoDoesOneWithAReplacedDisk() throws IOException {
     assertDurable("init cluster DISK/cluster --ranges=4 --port=" + port + " " + NODES);
-    AtomicReference<TallyProcess> third = new AtomicReference<>();
+    List<TallyProcess> startsOfThird = new ArrayList<>();
     cutUnderWrites(() -> {
-      third.set(node(3));
-      awaitReady(node(1), node(2), third.get());
+      startsOfThird.add(node(3));
+      awaitReady(node(1), node(2), startsOfThird.getLast());
     });
-    third.get().kill9();
+    startsOfThird.getLast().kill9();
     MoreFiles.deleteRecursively(onDisk("cluster/data/node-3"));
     Tally tally = new Tally(processes, address);
     // It is rejected until the bookie's session has expired.
