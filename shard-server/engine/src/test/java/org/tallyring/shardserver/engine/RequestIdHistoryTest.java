@@ -24,7 +24,6 @@ import org.tallyring.shardserver.engine.dryrun.DryRun;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
-import org.tallyring.testkit.Tier;
 
 /** Request ids that a flush has moved to history files. */
 class RequestIdHistoryTest {
@@ -107,18 +106,15 @@ class RequestIdHistoryTest {
 
   /**
    * One of 64 ranges gets 156 of 10,000 calls a second, and 1/512 of a heap of 1 GiB as its head.
-   * Outside a soak, both are a sixth of that.
    */
   @Test
   void twoHoursOfCallsLeaveTheHeapFlatAndTheLastHourKnown() {
-    int divisor = Tier.isSoak() ? 1 : 6;
-    int perMinute = 156 * 60 / divisor;
-    long headBytes = (2 << 20) / divisor;
+    int perMinute = 156 * 60;
+    long headBytes = 2 << 20;
     FlushingEngine owner = new FlushingEngine(1);
     for (int minute = 0; minute < 120; minute++) {
       for (int i = 0; i < perMinute; i++) {
-        long millis = NOON + minute * MINUTE + i * 6L * divisor;
-        owner.apply(request(randomId(minute * perMinute + i), millis));
+        owner.apply(request(randomId(minute * perMinute + i), NOON + minute * MINUTE + i * 6L));
       }
       if (owner.engine.history().headBytes() >= headBytes) {
         owner.flush();
